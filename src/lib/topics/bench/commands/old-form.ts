@@ -78,6 +78,8 @@ const GENERAL_FLAGS = [
   'nopurge',
 ]
 
+/** Instead of a new name: the kind or another flag implies the old flag, so it is dropped. */
+const IMPLIED = ''
 const keepNames = (...names: string[]) => Object.fromEntries(names.map((name) => [name, name]))
 
 // These parts of SUPPORTED_FLAGS map the old name of each flag to its new one.
@@ -87,30 +89,32 @@ const SUBJECTS = keepNames('multisubject', 'multisubjectmax')
 /** These only apply to a job that creates its stream or bucket. */
 const CREATION = keepNames('storage', 'replicas', 'maxbytes', 'dedupwindow')
 const STREAM = {...PUBLISHING, ...SUBJECTS, ...CREATION, ...keepNames('stream', 'purge', 'dedup')}
-const READING = {...MESSAGES, ...keepNames('stream', 'purge'), subsleep: 'sleep', multisubject: ''}
+const READING = {
+  ...MESSAGES,
+  ...keepNames('stream', 'purge'),
+  subsleep: 'sleep',
+  multisubject: IMPLIED,
+}
 const DURABLE = {
   ...READING,
   consumer: 'consumer',
   pullbatch: 'batch',
   consumerbatch: 'batch',
-  ack: '',
+  ack: IMPLIED,
 }
-/**
- * The old flags that each kind supports, with their new names; '' if the kind or another flag
- * implies the old flag.
- */
+/** The old flags that each kind supports, with their new names. */
 const SUPPORTED_FLAGS: {[kind in BenchKindName]?: Record<string, string>} = {
   pub: {...PUBLISHING, ...SUBJECTS},
   sub: {...MESSAGES, multisubject: 'multisubject'},
   pubsub: {...PUBLISHING, ...SUBJECTS},
   'service request': PUBLISHING,
   // The old responder ran until it was interrupted.
-  'service serve': {msgs: '', size: 'size', subsleep: 'sleep'},
-  'js pub sync': {...STREAM, syncpub: ''},
+  'service serve': {msgs: IMPLIED, size: 'size', subsleep: 'sleep'},
+  'js pub sync': {...STREAM, syncpub: IMPLIED},
   'js pub async': {...STREAM, pubbatch: 'batch'},
   'js ordered': READING,
-  'js consume': {...DURABLE, push: ''},
-  'js fetch': {...DURABLE, pull: ''},
+  'js consume': {...DURABLE, push: IMPLIED},
+  'js fetch': {...DURABLE, pull: IMPLIED},
   'kv put': {
     ...PUBLISHING,
     ...keepNames('storage', 'replicas', 'maxbytes', 'bucket', 'history', 'purge'),
@@ -303,7 +307,7 @@ function addSupportedFlags(
     if (isPurgedByPublisher) continue
 
     usedOldFlags.add(name)
-    if (newName !== '') newFlags.push([newName, typeof value === 'string' ? value : true])
+    if (newName !== IMPLIED) newFlags.push([newName, typeof value === 'string' ? value : true])
   }
 
   // The switch --ack has become a value of --acks.
@@ -377,8 +381,9 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
 
     const word = words[token.at] ?? ''
     if (token.kind === 'unknown') throw unknownFlag(token.written, [...table.keys()])
-    // With a second dash, `-js` would be a known flag. It is refused, and not read as `-j -s`.
-    if (token.kind === '--' || table.has(`-${word}`)) throw unknownFlag(word, [...table.keys()])
+    // `-js` is refused, and not read as `-j -s`.
+    const lacksSecondDash = table.has(`-${word}`)
+    if (token.kind === '--' || lacksSecondDash) throw unknownFlag(word, [...table.keys()])
 
     const {flag, written, value = ''} = token
     if (token.end > words.length) throw new UsageError(`${written} needs a value`)

@@ -143,13 +143,16 @@ export class Tally {
   private retriesAtLastMessage = 0
   private errors = 0
   private readonly errorMessages = new Map<string, number>()
+  /** A view of `sharedCounters`, and the two indexes of this client in it. */
   private readonly counters: Float64Array
-  private readonly client: number
+  private readonly messagesIndex: number
+  private readonly errorsIndex: number
 
   constructor(counters: Float64Array, client: number) {
     this.counters = counters
-    this.client = client
-    counters[client] = counters[client + counters.length / 2] = 0
+    this.messagesIndex = client
+    this.errorsIndex = client + counters.length / 2
+    counters[this.messagesIndex] = counters[this.errorsIndex] = 0
   }
 
   /** Counts messages, and extends the measured time until `now`. */
@@ -158,7 +161,7 @@ export class Tally {
     this.bytes += bytes
     this.ended = now
     this.retriesAtLastMessage = this.retries
-    this.counters[this.client] = this.messages
+    this.counters[this.messagesIndex] = this.messages
     this.onMessages?.()
   }
 
@@ -170,7 +173,8 @@ export class Tally {
    */
   endMeasuredTime(wasHeldUp: boolean): void {
     const wasTrying = this.unanswered > 0 || this.retries > this.retriesAtLastMessage
-    if (wasHeldUp || wasTrying || this.ended === 0) this.ended = clock()
+    const hasCountedNothing = this.ended === 0
+    if (wasHeldUp || wasTrying || hasCountedNothing) this.ended = clock()
   }
 
   /** For clients that send some messages again: the first `count` messages have been sent. */
@@ -185,14 +189,14 @@ export class Tally {
    * @param part how much of the next message or batch is done, from 0 to 1
    */
   showPartialProgress(part: number): void {
-    this.counters[this.client] = this.messages + Math.min(part, MAX_PARTIAL)
+    this.counters[this.messagesIndex] = this.messages + Math.min(part, MAX_PARTIAL)
   }
 
   addErrors(count: number, error: unknown, now = clock()): void {
     const {counters, errorMessages} = this
     this.errors += count
     this.ended = now
-    counters[this.client + counters.length / 2] = this.errors
+    counters[this.errorsIndex] = this.errors
     const {message} = describeError(error)
     const countedAs =
       errorMessages.has(message) || errorMessages.size < MAX_ERROR_MESSAGES
@@ -293,7 +297,7 @@ export class Latencies {
     const nanoseconds = Math.min(Math.round(milliseconds * 1e6), MAX_LATENCY_NS)
     if (nanoseconds >= 0) {
       this.histogram.recordValueWithCount(nanoseconds, times)
-      this.statistics.add(times, nanoseconds, 0)
+      this.statistics.add(times, nanoseconds)
       this.timeline?.add(nanoseconds, times)
     } else {
       this.notMeasuredReason =
@@ -313,12 +317,13 @@ export class Latencies {
     const {totalCount: count, minNonZeroValue: min, maxValue: max} = histogram
     if (count === 0 || this.notMeasuredReason) return undefined
 
+    const areAllZero = min === Number.MAX_SAFE_INTEGER
     const at = (percentile: number) =>
       histogram.getValueAtPercentile(percentile) / NS_PER_MICROSECOND
     return clampToExtremes({
       of,
       count,
-      min: min === Number.MAX_SAFE_INTEGER ? 0 : min / NS_PER_MICROSECOND,
+      min: areAllZero ? 0 : min / NS_PER_MICROSECOND,
       max: max / NS_PER_MICROSECOND,
       mean: statistics.mean / NS_PER_MICROSECOND,
       stddev: statistics.deviation / NS_PER_MICROSECOND,
@@ -339,7 +344,8 @@ class MeanAndDeviation {
   private count = 0
   private sumOfSquares = 0
 
-  add(count: number, mean: number, deviation: number): void {
+  /** Adds a group of `count` values. Without a deviation, they are all equal. */
+  add(count: number, mean: number, deviation = 0): void {
     const distance = mean - this.mean
     const all = this.count + count
     this.sumOfSquares += count * deviation ** 2 + (distance ** 2 * this.count * count) / all
@@ -408,7 +414,8 @@ export function includeUnsent({latency, messages}: ClientReport, unsentOfSenders
   const quickestMs = latency.min / 1000
   for (const {count, longest, shortest} of unsentOfSenders) {
     // Some kinds have one latency for a batch of messages.
-    const latencyCount = Math.ceil(count * Math.min(1, latency.count / messages))
+    const latenciesPerMessage = Math.min(1, latency.count / messages)
+    const latencyCount = Math.ceil(count * latenciesPerMessage)
     const timesPerValue = Math.ceil(latencyCount / MAX_UNSENT_VALUES)
     for (let i = 0; i < latencyCount; i += timesPerValue) {
       const wait = longest - ((longest - shortest) * i) / latencyCount

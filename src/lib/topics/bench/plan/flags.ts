@@ -30,6 +30,10 @@ export const MAX_CLIENTS = 10_000
 /** The highest max_payload of a server, in bytes. */
 export const MAX_PAYLOAD = 64 * 1024 * 1024
 const MAX_RATE = 1e12
+const MAX_RUNS = 1000
+const MAX_BATCH = 100_000
+const MAX_REPLICAS = 5
+const MAX_HISTORY = 64
 
 /** Undefined for text that is invalid, or not from 1 to `max`. */
 const parseFromOneUpTo = (
@@ -132,7 +136,11 @@ const commonFlags = {
   msgs: positiveCount('a number of messages', 'Number of messages, over all clients'),
   duration: durationFlag({summary: 'Stop after this time; --msgs then has no default'}),
   warmup: durationFlag({summary: 'Run for this long before measuring'}),
-  repeat: positiveCount('a number of runs', 'Number of runs; shows each run and the median', 1000),
+  repeat: positiveCount(
+    'a number of runs',
+    'Number of runs; shows each run and the median',
+    MAX_RUNS,
+  ),
   'idle-timeout': durationFlag({summary: 'Stop when nothing happens for this long'}),
   progress: Flags.boolean({allowNo: true, summary: 'Show progress in a terminal'}),
   csv: textFlag('FILE', 'Save the figures of each client as CSV'),
@@ -192,7 +200,7 @@ const storageFlag = choiceFlag(
   'Storage; the stream or bucket of an earlier benchmark is replaced if it differs',
 )
 const replicasFlag = (what: string) =>
-  positiveCount('a number of replicas', `Replicas of a new ${what}`, 5)
+  positiveCount('a number of replicas', `Replicas of a new ${what}`, MAX_REPLICAS)
 const newStreamFlags = {
   create: Flags.boolean({summary: 'Create the stream, or update one that a benchmark created'}),
   storage: storageFlag,
@@ -209,7 +217,9 @@ export const streamPublishFlags = {
   ...newStreamFlags,
 }
 export const streamReadFlags = {...streamNameFlags, ...purgeFlags('stream')}
-export const batchFlags = (summary: string) => ({batch: positiveCount('a batch', summary, 100_000)})
+export const batchFlags = (summary: string) => ({
+  batch: positiveCount('a batch', summary, MAX_BATCH),
+})
 
 export const filterFlags = {
   filter: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)', {
@@ -247,7 +257,7 @@ export const newKvBucketFlags = {
   history: positiveCount(
     'a number of revisions',
     'Revisions that a new bucket keeps of each key',
-    64,
+    MAX_HISTORY,
   ),
   ...purgeFlags('bucket'),
 }

@@ -56,7 +56,7 @@ export type Reports = {
   /**
    * Writes each file completely or not at all. Returns a sentence about each.
    *
-   * @param commandResult the result of the command, which is printed even if a file cannot be written
+   * @param commandResult is printed with --json, even if a file cannot be written
    * @throws CliError that names the flag and the file
    */
   write(
@@ -85,19 +85,7 @@ export function prepareReports(paths: ReportPaths, reporter: Reporter, isJson = 
       : [{format, path, target: resolveWritableTarget(`--${format}`, path)}]
   })
 
-  // Several reports may go to the same pipe or device, except to stdout.
-  for (const [i, {format, target, path}] of files.entries()) {
-    const other = files
-      .slice(0, i)
-      .find(
-        (earlier) => earlier.target === target && (target === STDOUT || isRegularOrMissing(target)),
-      )
-    if (other) {
-      throw new UsageError(
-        `--${other.format} and --${format} write to the same file: ${quote(path)}`,
-      )
-    }
-  }
+  checkDistinctTargets(files)
 
   const onStdout = files.find(({target}) => target === STDOUT)
   if (onStdout && isJson) {
@@ -134,6 +122,18 @@ export function prepareReports(paths: ReportPaths, reporter: Reporter, isJson = 
   }
 }
 
+/** Several reports may go to the same pipe or device, but not to the same file or to stdout. */
+function checkDistinctTargets(files: {format: Format; path: string; target: string}[]): void {
+  for (const [i, {format, target, path}] of files.entries()) {
+    const other = files.slice(0, i).find((earlier) => earlier.target === target)
+    if (other && (target === STDOUT || isRegularOrMissing(target))) {
+      throw new UsageError(
+        `--${other.format} and --${format} write to the same file: ${quote(path)}`,
+      )
+    }
+  }
+}
+
 /**
  * Checks that a path can be written. Returns STDOUT, or the real path, which identifies the file.
  */
@@ -150,10 +150,8 @@ function resolveWritableTarget(flag: string, path: string): string {
     if (!statSync(folder).isDirectory()) throw cannot(`${quote(folder)} is not a folder`)
     // A regular file is replaced by a new one, which needs a writable folder. Without that, the
     // file is overwritten. Pipes and devices are written to.
-    accessSync(
-      isRegularOrMissing(target) && !isWrittenInPlace(target) ? folder : target,
-      constants.W_OK,
-    )
+    const isReplaced = isRegularOrMissing(target) && !isWrittenInPlace(target)
+    accessSync(isReplaced ? folder : target, constants.W_OK)
     return join(realpathSync(folder), basename(target))
   } catch (error) {
     if (error instanceof UsageError) throw error

@@ -143,7 +143,8 @@ async function readJobValues(
     if (value === undefined) isValid = false
 
     // Without a `--no-…` flag, the command line cannot express `false`, which is the default.
-    if (value === undefined || (flag && value === false && !flag.allowNo)) continue
+    const isDefault = flag && value === false && !flag.allowNo
+    if (value === undefined || isDefault) continue
     options[name] = value
     const flagName = flag ? name : undefined
     givenFlags.push(...toGivenFlags(document, field, flagName, value))
@@ -185,7 +186,7 @@ export type SweepField = {
   values: (YamlEntry & {text: string})[]
 }
 /** One value of each field. `label` is added to the name of the stage: ` size=16 clients=4`. */
-type Combination = {values: {field: SweepField; value: YamlEntry}[]; label: string}
+export type Combination = {values: {field: SweepField; value: YamlEntry}[]; label: string}
 
 /** Reads a sweep: `{size: [16, 1KiB], clients: [1, 4]}`. */
 export const readSweep = (
@@ -217,8 +218,9 @@ export const readSweep = (
 export function listCombinations(sweepFields: SweepField[], jobNames: string[]): Combination[] {
   let combinations: Combination[] = [{values: [], label: ''}]
   for (const field of sweepFields) {
-    const prefix =
-      field.jobIndex === undefined || jobNames.length < 2 ? '' : `${jobNames[field.jobIndex]}.`
+    const {jobIndex} = field
+    const needsJobName = jobIndex !== undefined && jobNames.length > 1
+    const prefix = needsJobName ? `${jobNames[jobIndex]}.` : ''
     combinations = combinations.flatMap(({values, label}) =>
       field.values.map((value) => ({
         values: [...values, {field, value}],

@@ -14,6 +14,7 @@ import {formatNumber} from '#core/output/human.ts'
 import {parseAssertion, planHasFigure} from '../../result/assertions.ts'
 import {sum} from '../../result/totals.ts'
 import {
+  type Combination,
   type JobBenchmark,
   type JobField,
   listCombinations,
@@ -194,27 +195,17 @@ async function expandSweeps(
   for (const {values, label} of listCombinations(sweepFields, jobNames)) {
     const jobs: PlanJob[] = []
     for (const [i, draft] of drafts.entries()) {
-      const sweptFields = values
-        .filter(({field}) => field.jobIndex === i || field.jobIndex === undefined)
-        .map(({field, value}): [string, JobField] => [
-          field.name,
-          {
-            ...value,
-            isShared: field.jobIndex === undefined,
-            markUsed: () => usedSweepFields.add(field),
-          },
-        ])
+      const sweptFields = listSweptFields(values, i, usedSweepFields)
       // Later entries replace earlier ones. The job's own sweep comes after that of the stage.
       const fields = new Map<string, JobField>([...defaultFields, ...sweptFields, ...draft.fields])
-      // A default that a job replaces counts as used. The offset of a key shows where it is from.
-      for (const [name, {keyAt}] of defaults) {
-        if (fields.get(name)!.keyAt !== keyAt) usedDefaults.add(name)
-      }
+      // The offset of a key shows where it is from. A field that both lack counts as the same.
+      const isAsInDefaults = (name: string) => fields.get(name)?.keyAt === defaults.get(name)?.keyAt
+      // A default that a job replaces counts as used.
+      for (const name of defaults.keys()) if (!isAsInDefaults(name)) usedDefaults.add(name)
       fields.delete('name')
 
       const benchmark = await planJob(document, fields, draft.at)
-      // This is also true if neither the job nor the defaults have assertions.
-      const hasDefaultAssertions = fields.get('assert')?.keyAt === defaults.get('assert')?.keyAt
+      const hasDefaultAssertions = isAsInDefaults('assert')
       if (benchmark) jobs.push({name: jobNames[i]!, hasDefaultAssertions, ...benchmark})
     }
     stages.push({name: nameInFile + label, nameInFile, jobs: runUntilSearchEnds(jobs)})
@@ -232,6 +223,15 @@ async function expandSweeps(
   return stages
 }
 
+/** The values of a combination that a job gets: from the sweep of its stage, and from its own. */
+function listSweptFields(values: Combination['values'], jobIndex: number, used: Set<SweepField>) {
+  return values.flatMap(({field, value}): [string, JobField][] => {
+    const isShared = field.jobIndex === undefined
+    if (!isShared && field.jobIndex !== jobIndex) return []
+    return [[field.name, {...value, isShared, markUsed: () => used.add(field)}]]
+  })
+}
+
 /**
  * If a job searches with `find-rate`, the other jobs of its stage are background load. This removes
  * their duration and repetitions, so that they run until the search ends, unless they have `msgs`.
@@ -239,7 +239,8 @@ async function expandSweeps(
 function runUntilSearchEnds(jobs: PlanJob[]): PlanJob[] {
   if (!jobs.some(({plan}) => plan.findRate)) return jobs
   return jobs.map((job) => {
-    if (job.plan.findRate || job.words.some((word) => word.startsWith('--msgs='))) return job
+    const hasGivenMsgs = job.words.some((word) => word.startsWith('--msgs='))
+    if (job.plan.findRate || hasGivenMsgs) return job
     const words = job.words.filter((word) => !/^--(duration|repeat)=/.test(word))
     const plan = {...job.plan, messages: undefined, duration: undefined, repeat: 1}
     // Agents create their plan from the words. Without a duration, they would stop after the
@@ -289,10 +290,10 @@ export async function loadPlan(argument: string, signal: AbortSignal): Promise<P
 export function selectStages(stages: PlanStage[], names: string[] | undefined): PlanStage[] {
   if (!names) return stages
 
-  const hasName = (name: string) => (stage: PlanStage) =>
+  const hasName = (stage: PlanStage, name: string) =>
     stage.name === name || stage.nameInFile === name
   for (const name of names) {
-    if (stages.some(hasName(name))) continue
+    if (stages.some((stage) => hasName(stage, name))) continue
     const known = [...new Set(stages.map(({nameInFile}) => nameInFile))]
     const near = findSimilarWord(name, known)
     throw new UsageError(
@@ -301,5 +302,5 @@ export function selectStages(stages: PlanStage[], names: string[] | undefined): 
     )
   }
 
-  return stages.filter((stage) => names.some((name) => hasName(name)(stage)))
+  return stages.filter((stage) => names.some((name) => hasName(stage, name)))
 }

@@ -63,7 +63,8 @@ function warnOfSlowWorkers(results: BenchmarkResult[]): void {
   for (const {name, plan, runs} of results) {
     const {backlog = 0, rate = 0} = runs.at(-1) ?? {}
     // A message in progress for each client, and a second of work, are a normal backlog.
-    if (backlog <= plan.clients + rate) continue
+    const normalBacklog = plan.clients + rate
+    if (backlog <= normalBacklog) continue
     for (const search of results.filter((result) => result.plan.findRate)) {
       search.warnings.push(
         `The workers (${name}) fell behind, so this rate is too high for them. They finished ${formatNumber(Math.round(rate))} msgs/sec, and left a backlog of ${formatNumber(backlog)}`,
@@ -118,9 +119,15 @@ class RunningStage {
   async run(): Promise<JobOutcome[]> {
     const outcomes: Promise<JobOutcome>[] = []
     for (const job of this.stage.jobs) {
-      // A job can use the stream that the previous one created, so it waits for that set-up.
-      if (this.signal.aborted) this.rendezvous.leave()
-      else await new Promise<void>((onSetUp) => outcomes.push(this.runJob(job, onSetUp)))
+      if (this.signal.aborted) {
+        // The job never begins, so the earlier ones must not wait for it.
+        this.rendezvous.leave()
+        continue
+      }
+      // The next job can use the stream that this one creates, so it waits for this set-up.
+      await new Promise<void>((onSetUp) => {
+        outcomes.push(this.runJob(job, onSetUp))
+      })
     }
     return Promise.all(outcomes)
   }
@@ -157,7 +164,8 @@ class RunningStage {
       participant.leave()
       onSetUp()
       unfinished.delete(job)
-      if (!isEndless(job) && [...unfinished].every(isEndless)) stopJobs.abort(OTHER_JOBS_DONE)
+      const wasLastToEndByItself = !isEndless(job) && [...unfinished].every(isEndless)
+      if (wasLastToEndByItself) stopJobs.abort(OTHER_JOBS_DONE)
     }
   }
 }

@@ -77,12 +77,15 @@ export class PublisherRecorder {
     const {segments} = this
     this.acknowledged.add(number)
     if (!isDuplicate) {
-      if (sequence <= this.latestSequence) this.generation++
+      const haveSequencesRestarted = sequence <= this.latestSequence
+      if (haveSequencesRestarted) this.generation++
       this.latestSequence = sequence
     }
 
     const last = segments[segments.length - 1]
-    if (last?.isExact && last.numbers[1] + 1 === number && last.sequences[1] + 1 === sequence) {
+    const continuesLast =
+      last?.isExact && last.numbers[1] + 1 === number && last.sequences[1] + 1 === sequence
+    if (continuesLast) {
       last.numbers[1] = number
       last.sequences[1] = sequence
       return
@@ -103,10 +106,11 @@ export class PublisherRecorder {
 
   toRecord(): PublisherRecord {
     const {acknowledged, refused, segments, sent} = this
+    const unacknowledged = acknowledged.findMissing([0, sent - 1])
     return {
       role: 'publisher',
       acknowledged: acknowledged.ranges,
-      unknown: acknowledged.findMissing([0, sent - 1]).flatMap((gap) => refused.findMissing(gap)),
+      unknown: unacknowledged.flatMap((gap) => refused.findMissing(gap)),
       segments,
       pauses: this.pauses.pauses,
     }
@@ -126,7 +130,8 @@ function joinNeighbours(segments: Segment[]): Segment[] {
   const joined: Segment[] = []
   for (const [i, segment] of segments.entries()) {
     const previous = joined.at(-1)
-    if (i % 2 === 0 || previous?.generation !== segment.generation) {
+    const isFirstOfTwo = i % 2 === 0
+    if (isFirstOfTwo || previous?.generation !== segment.generation) {
       joined.push(segment)
       continue
     }
@@ -164,7 +169,8 @@ export class SubscriberRecorder {
     if (storedAt > this.newestStoredAt) {
       this.newestStoredAt = storedAt
       // The newest message so far has an old sequence, so the stream has restarted its sequences.
-      if (deliveries === 1 && sequence <= this.currentGeneration.highest) {
+      const isFirstDelivery = deliveries === 1
+      if (isFirstDelivery && sequence <= this.currentGeneration.highest) {
         this.currentGeneration = new RangeSet()
         this.generations.push(this.currentGeneration)
       }

@@ -40,7 +40,7 @@ export function groupResults(files: FileResult[][]): ResultGroup[] {
   if (!isOneFile && files.every((results) => results.length === 1)) {
     const all = files.flat()
     const title = [...new Set(all.map(({result}) => result.plan.kind))].join(', ')
-    return toGroupOrNone(title, toEntries(all, false))
+    return toGroupOrNone(title, addLabels(all, {by: 'file'}))
   }
 
   const groups = new Map<string, FileResult[]>()
@@ -54,7 +54,7 @@ export function groupResults(files: FileResult[][]): ResultGroup[] {
   }
 
   return [...groups].flatMap(([title, members]) =>
-    toGroupOrNone(title, toEntries(members, isOneFile)),
+    toGroupOrNone(title, addLabels(members, {by: isOneFile ? 'name' : 'file'})),
   )
 }
 
@@ -71,13 +71,13 @@ function createUniqueNamer(): (name: string) => string {
   }
 }
 
-/** Labels results with their files, or within one file with their names. */
-function toEntries(members: FileResult[], isOneFile: boolean): LabelledEntry[] {
+/** Gives each result a label of its own. One that has no name is always labelled by its file. */
+function addLabels(members: FileResult[], {by}: {by: 'file' | 'name'}): LabelledEntry[] {
   const unique = createUniqueNamer()
-  return members.map((fileResult) => ({
-    ...fileResult,
-    label: unique((isOneFile && fileResult.result.name) || fileResult.file),
-  }))
+  return members.map((member) => {
+    const name = by === 'name' ? member.result.name : undefined
+    return {...member, label: unique(name || member.file)}
+  })
 }
 
 /** Lists the results of all groups for a report, each with the first of its group as its base. */
@@ -286,18 +286,15 @@ function decideVerdict(name: FigureName, before: FigureSummary, after: FigureSum
     if (maxOfList(values) <= MAX_SAME_RATE_RATIO * minOfList(values)) return 'same'
   } else if (!isFaultCount(name)) {
     if (Math.min(runsBefore.length, runsAfter.length) < MIN_RUNS) return 'unknown'
-    if (
-      maxOfList(runsBefore) >= minOfList(runsAfter) &&
-      maxOfList(runsAfter) >= minOfList(runsBefore)
-    ) {
-      return 'same'
-    }
+    const doRunsOverlap =
+      maxOfList(runsBefore) >= minOfList(runsAfter) && maxOfList(runsAfter) >= minOfList(runsBefore)
+    if (doRunsOverlap) return 'same'
   }
 
   if (before.value === after.value) return 'same'
   if (!higherIs) return 'different'
-  if (after.value > before.value) return higherIs
-  return higherIs === 'better' ? 'worse' : 'better'
+  const lowerIs = higherIs === 'better' ? 'worse' : 'better'
+  return after.value > before.value ? higherIs : lowerIs
 }
 
 /**
@@ -364,10 +361,8 @@ export function renderComparison(files: FileResult[][]): Text {
   const results = files.map((ofFile) => ofFile.map(({result}) => result))
   // Only a plan file produces several results. A single result is never shown as a sweep.
   const hasPlanResults = files.some((ofFile) => ofFile.length > 1)
-  const fileLabels = toEntries(
-    files.map(([first]) => first!),
-    false,
-  ).map(({label}) => label)
+  const firstOfEachFile = files.map(([first]) => first!)
+  const fileLabels = addLabels(firstOfEachFile, {by: 'file'}).map(({label}) => label)
   const comparison = files.length > 1 ? {files: fileLabels, compare: compareRates} : undefined
 
   const sweeps = hasPlanResults ? listSweeps(results) : []

@@ -105,7 +105,7 @@ const object =
   }
 
 const list =
-  (check: Validator, minLength = 0): Validator =>
+  (check: Validator, {minLength = 0} = {}): Validator =>
   (value, path) => {
     const problem = anyArray(value, path)
     if (problem) return problem
@@ -165,7 +165,7 @@ const delivery = object({
     'unknown_delivered',
     'out_of_order',
   ),
-  lost_sequences: list(list(nonNegative, 2)),
+  lost_sequences: list(list(nonNegative, {minLength: 2})),
   lost_sequences_exact: boolean,
   conclusive: boolean,
   ack_pauses: pauses,
@@ -251,7 +251,7 @@ const result = object({
       ),
       interrupted: optional(boolean),
     }),
-    1,
+    {minLength: 1},
   ),
   rate: object(sameForAll(nonNegative, 'min', 'median', 'max')),
   warnings: list(text),

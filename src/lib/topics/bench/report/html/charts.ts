@@ -68,13 +68,13 @@ const listYValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map
 
 /** A chart whose axes depend on its size. */
 type ResizableChart = Omit<Chart, 'x' | 'y'> & {
-  axes(isNarrow: boolean): {x: ChartAxis; y: ChartAxis}
+  axes(size: {isNarrow: boolean}): {x: ChartAxis; y: ChartAxis}
 }
 
 /** Draws a chart in two sizes; the page shows the one that fits. */
 function drawInBothSizes({id, axes, tips, ...chart}: ResizableChart): Markup {
-  const wide = drawChart({...chart, id: `${id}-w`, ...axes(false), tips}, WIDE)
-  const narrow = drawChart({...chart, id: `${id}-n`, ...axes(true)}, NARROW)
+  const wide = drawChart({...chart, id: `${id}-w`, ...axes({isNarrow: false}), tips}, WIDE)
+  const narrow = drawChart({...chart, id: `${id}-n`, ...axes({isNarrow: true})}, NARROW)
   return html`<div class="wide">${wide}</div><div class="narrow">${narrow}</div>`
 }
 
@@ -139,8 +139,8 @@ export function rateChart(shown: ShownResult[]): Markup | undefined {
   if (curves.length === 0) return undefined
 
   const seconds = maxOfList(listXValues(curves))
-  const [singleResult] = shown.length === 1 ? shown : []
-  const target = singleResult?.result.runs[0]?.wanted_rate ?? singleResult?.result.plan.rate
+  const singleResult = shown.length === 1 ? shown[0]!.result : undefined
+  const target = singleResult?.runs[0]?.wanted_rate ?? singleResult?.plan.rate
   const axisTop = HEADROOM * maxOfList(listYValues(curves), target)
   return drawWithTips({
     id: 'rate',
@@ -149,7 +149,7 @@ export function rateChart(shown: ShownResult[]): Markup | undefined {
       .map(({result, label}) => `${label}: ${formatRate(result.rate.median)} messages per second`)
       .join('; '),
     curves,
-    axes: (isNarrow) => ({
+    axes: ({isNarrow}) => ({
       x: timeAxis(seconds, isNarrow ? 4 : 10),
       y: linearAxis(axisTop, isNarrow ? 4 : 6, abbreviateNumber),
     }),
@@ -174,16 +174,15 @@ export function listRates({timeline, seconds}: Run): Point[] {
   const startIndex = isLongerThanRun ? Math.max(0, messages.lastIndexOf(0)) : 0
 
   // The line continues to the end of the run, even if no message was done there.
-  const endIndex = Math.max(
-    lastProgressIndex,
-    Math.min(messages.length - 1, startIndex + Math.ceil(seconds / interval)),
-  )
+  const endOfRunIndex = Math.min(messages.length - 1, startIndex + Math.ceil(seconds / interval))
+  const endIndex = Math.max(lastProgressIndex, endOfRunIndex)
   const points: Point[] = []
   for (let i = startIndex + 1; i <= endIndex; i++) {
     const from = (i - 1 - startIndex) * interval
     const length = i === endIndex && seconds > from ? Math.min(seconds - from, interval) : interval
-    // The last interval can be too short for a meaningful rate.
-    if (length < interval / 5 && points.length > 0) {
+    const isTooShortForRate = length < interval / 5
+    if (isTooShortForRate && points.length > 0) {
+      // The previous rate continues to the end.
       points.at(-1)![0] += length
       continue
     }
@@ -228,7 +227,7 @@ export function latencyTimeChart(shown: ShownResult[]): Markup | undefined {
     title: 'Latency over time',
     description: `P50 and P99 from ${formatLatency(minOfList(values))} to ${formatLatency(maxOfList(values))}`,
     curves,
-    axes: (isNarrow) => ({
+    axes: ({isNarrow}) => ({
       x: timeAxis(seconds, isNarrow ? 4 : 10),
       y: latencyAxis(values, isNarrow),
     }),
@@ -291,7 +290,7 @@ export function stepChart(shown: ShownResult[]): Markup | undefined {
     description: 'P50 and P99 of each step. The table below has the values.',
     lines,
     markers,
-    axes: (isNarrow) => ({
+    axes: ({isNarrow}) => ({
       x: logAxis(
         minOfList(rates),
         maxOfList(rates),
@@ -328,7 +327,7 @@ export function latencyChart(shown: ShownResult[]): Markup | undefined {
     title: 'Latency by percentile',
     description: descriptions.join('; '),
     curves,
-    axes: (isNarrow) => ({
+    axes: ({isNarrow}) => ({
       x: percentileAxis(largestOneIn),
       y: latencyAxis(listYValues(curves), isNarrow),
     }),
