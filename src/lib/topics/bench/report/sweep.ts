@@ -1,6 +1,7 @@
-// The results of a sweep as a table with one row for each combination, for the terminal and HTML. A
-// saved result has no field for its sweep, so the stage and the values are parsed from its name.
-// If the jobs use --find-rate (a search), the table also says what has limited each rate.
+// A sweep repeats a stage of a plan file with several values of its fields, such as `size`. This
+// file makes a table of its results, for the terminal and HTML, with a row for each combination of
+// values and each job of the stage. `nats bench compare` puts results of several files in a row.
+// A saved result has no field for its sweep, so the stage and the values are parsed from its name.
 
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
@@ -15,9 +16,8 @@ import type {BenchmarkResult} from '../result/result.ts'
 import {describeLatencies, selectConsumerColumns} from '../result/selection.ts'
 import {LIMITS} from './search.ts'
 
-/** A stage of a plan that was repeated with several values. */
 export type Sweep = {stage: string; rows: SweepRow[]}
-/** `results` has one for each file, or undefined if that lacks the row. */
+/** `values` is by field. The row has a result for each file; undefined if that lacks the row. */
 export type SweepRow = {values: Map<string, string>; results: (BenchmarkResult | undefined)[]}
 
 /** The stage, the values of the sweep and the job: `sizing replicas=3 size=1KiB: js pub async`. */
@@ -25,37 +25,37 @@ const SWEPT_NAME = /^(.+?)( [\w.-]+=.+): (.+)$/
 /** One value. It can have spaces, and ends before the next field. */
 const FIELD_AND_VALUE = / ([\w.-]+)=(.+?)(?= [\w.-]+=|$)/g
 
-const JOB = 'job'
+/** The name of the job is kept among the values of a row, as if it were a field. */
+const JOB_FIELD = 'job'
 
 export const isSwept = ({name = ''}: BenchmarkResult): boolean => SWEPT_NAME.test(name)
 
-/** @param files the results of each file */
-export function listSweeps(files: BenchmarkResult[][]): Sweep[] {
-  const stages = new Map<string, Map<string, SweepRow>>()
-  for (const [i, results] of files.entries()) {
+export function listSweeps(resultsByFile: BenchmarkResult[][]): Sweep[] {
+  const rowsByStage = new Map<string, Map<string, SweepRow>>()
+  for (const [i, results] of resultsByFile.entries()) {
     const swept = results.filter(isSwept)
     const jobs = new Set(swept.map(({name}) => parseSweptName(name!).job))
     for (const result of swept) {
-      // The sweep of a job has fields such as `js pub async.size`, but FIELD_AND_VALUE allows no
-      // spaces in a field. So that one becomes `js-pub-async.size`.
+      // A field of one job begins with the name of the job: `js pub async.size`. FIELD_AND_VALUE
+      // allows no spaces in a field, so this one is changed to `js-pub-async.size` before parsing.
       let name = result.name!
       for (const job of jobs) name = name.replaceAll(` ${job}.`, ` ${job.replaceAll(' ', '-')}.`)
       const {stage, values, job} = parseSweptName(name)
-      values.set(JOB, job)
+      values.set(JOB_FIELD, job)
 
-      const rows = stages.get(stage) ?? new Map<string, SweepRow>()
-      const row = rows.get(name) ?? {values, results: files.map(() => undefined)}
+      const rowsByName = rowsByStage.get(stage) ?? new Map<string, SweepRow>()
+      const row = rowsByName.get(name) ?? {values, results: resultsByFile.map(() => undefined)}
       row.results[i] = result
-      rows.set(name, row)
-      stages.set(stage, rows)
+      rowsByName.set(name, row)
+      rowsByStage.set(stage, rowsByName)
     }
   }
-  return [...stages].map(([stage, rows]) => ({stage, rows: [...rows.values()]}))
+  return [...rowsByStage].map(([stage, rows]) => ({stage, rows: [...rows.values()]}))
 }
 
 function parseSweptName(name: string) {
-  const [, stage = '', label = '', job = ''] = SWEPT_NAME.exec(name)!
-  const fields = [...label.matchAll(FIELD_AND_VALUE)]
+  const [, stage = '', assignments = '', job = ''] = SWEPT_NAME.exec(name)!
+  const fields = [...assignments.matchAll(FIELD_AND_VALUE)]
   return {stage, values: new Map(fields.map(([, field, value]) => [field!, value!])), job}
 }
 
@@ -65,9 +65,9 @@ function parseSweptName(name: string) {
  */
 export function listFields({rows}: Sweep): string[] {
   const fields = new Set(rows.flatMap(({values}) => [...values.keys()]))
-  fields.delete(JOB)
+  fields.delete(JOB_FIELD)
   const differs = (field: string) => new Set(rows.map(({values}) => values.get(field))).size > 1
-  return rows.length > 1 ? [...fields, JOB].filter(differs) : [...fields]
+  return rows.length > 1 ? [...fields, JOB_FIELD].filter(differs) : [...fields]
 }
 
 export const listResults = ({rows}: Sweep): BenchmarkResult[] =>
@@ -80,22 +80,22 @@ const formatFigure = (result: BenchmarkResult | undefined, name: FigureName): st
   const value = result && summarizeFigure(result, name)?.value
   return value === undefined ? '' : formatCell(name, value)
 }
-const formatRate = (result?: BenchmarkResult) =>
+const formatRateFigure = (result?: BenchmarkResult) =>
   formatFigure(result, result ? getRateFigure(result) : 'rate')
 
-/** What has kept a search from a higher rate, and whether its steps contradicted each other. */
+/** What has kept --find-rate from a higher rate, and whether its steps contradicted each other. */
 function formatLimit({limit, unsteady, incomplete}: BenchmarkResult): string {
   if (incomplete) return 'incomplete'
   return `${limit?.by ?? ''}${unsteady ? ', unsteady' : ''}`
 }
 
-const MARKS = {
+const DOUBT_MARKS = {
   '≥': 'the search ended before a rate had failed',
   '~': 'the system was unsteady, or the benchmark is incomplete',
 }
 
-/** For compared sweeps, which have no column for the limit. */
-function markDoubt(result: BenchmarkResult | undefined): keyof typeof MARKS | '' {
+/** The mark before a doubtful rate. It replaces the column `Limited By` if files are compared. */
+function markDoubt(result: BenchmarkResult | undefined): keyof typeof DOUBT_MARKS | '' {
   if (result?.unsteady || result?.incomplete) return '~'
   return result?.limit?.by === 'ceiling' ? '≥' : ''
 }
@@ -103,29 +103,31 @@ function markDoubt(result: BenchmarkResult | undefined): keyof typeof MARKS | ''
 /** Describes how a result differs from that of the first file. */
 export type Compare = (first: BenchmarkResult, other: BenchmarkResult) => string
 
+type ComparedFiles = {files: string[]; compare: Compare}
+
 type Column = [head: string, cell: (results: SweepRow['results']) => string]
 
 /**
  * Only the same row of different files is compared. The rows of one file differ on purpose.
  *
- * @param compared the names of the files, if there are several
+ * @param compared undefined for a single file, where each row has exactly one result
  */
-export function toSweepTable(sweep: Sweep, compared?: {files: string[]; compare: Compare}) {
+export function toSweepTable(sweep: Sweep, compared?: ComparedFiles) {
   const results = listResults(sweep)
-  const has = (name: FigureName) => results.some((one) => summarizeFigure(one, name)?.value)
-  const figures = (['p50', 'p99', ...FAILURES] as FigureName[]).filter(has)
+  const isAboveZero = (name: FigureName) => results.some((one) => summarizeFigure(one, name)?.value)
+  const figures = (['p50', 'p99', ...FAILURES] as FigureName[]).filter(isAboveZero)
   figures.push(...selectConsumerColumns(results))
   const hasLimit = results.some(({limit, incomplete}) => limit || incomplete)
 
   const columns: Column[] = compared
     ? listComparedColumns(compared.files, compared.compare, figures)
     : [
-        ['Messages/s', ([one]) => formatRate(one)],
+        ['Messages/s', ([only]) => formatRateFigure(only)],
         ...figures.map(
-          (name): Column => [getFigure(name).head, ([one]) => formatFigure(one, name)],
+          (name): Column => [getFigure(name).head, ([only]) => formatFigure(only, name)],
         ),
       ]
-  if (hasLimit && !compared) columns.push(['Limited By', ([one]) => formatLimit(one!)])
+  if (hasLimit && !compared) columns.push(['Limited By', ([only]) => formatLimit(only!)])
 
   const fields = listFields(sweep)
   return {
@@ -144,11 +146,11 @@ function listComparedColumns(files: string[], compare: Compare, figures: FigureN
       const other = results[i]
       return first && other ? compare(first, other) : ''
     }
-    const rate: Column = [file, (results) => markDoubt(results[i]) + formatRate(results[i])]
+    const rate: Column = [file, (results) => markDoubt(results[i]) + formatRateFigure(results[i])]
     return i === 0 ? [rate] : [rate, ['Ratio', ratio]]
   })
   // These cells are wide, with a value for each file, so P50 is left out.
-  const others = figures
+  const otherFigures = figures
     .filter((name) => name !== 'p50')
     .map(
       (name): Column => [
@@ -156,7 +158,7 @@ function listComparedColumns(files: string[], compare: Compare, figures: FigureN
         (results) => results.map((one) => formatFigure(one, name) || '-').join(' → '),
       ],
     )
-  return [...rates, ...others]
+  return [...rates, ...otherFigures]
 }
 
 /** What the rates mean, and what to do about a limit of the client. */
@@ -171,24 +173,24 @@ export function listSweepNotes(sweep: Sweep): string[] {
   for (const result of results) {
     const {limit} = result
     const mark = isCompared && markDoubt(result)
-    if (mark) notes.add(`${mark} ${MARKS[mark]}`)
+    if (mark) notes.add(`${mark} ${DOUBT_MARKS[mark]}`)
     if (limit?.by === 'client') notes.add(`Limited by the client: ${limit.reason}`)
     if (limit?.by === 'system' && !isCompared) notes.add(`system: ${LIMITS.system}`)
   }
   return [...notes, ...describeLatencies(results)]
 }
 
-export function renderSweep(sweep: Sweep, compared?: Parameters<typeof toSweepTable>[1]): Text {
+export function renderSweep(sweep: Sweep, compared?: ComparedFiles): Text {
   const {head, rows} = toSweepTable(sweep, compared)
-  const drop = ['P50', 'P99']
+  const droppableColumns = ['P50', 'P99']
   const renderWithNumberedFiles = () => {
     // Long file names move from the head to the title.
-    const numbers = new Map(compared?.files.map((file, i) => [file, `File ${i + 1}`]))
-    const legend = [...numbers].map(([file, number]) => `${number}: ${file}`)
-    const shortHead = head.map((cell) => numbers.get(cell) ?? cell)
+    const shortNames = new Map(compared?.files.map((file, i) => [file, `File ${i + 1}`]))
+    const legend = [...shortNames].map(([file, shortName]) => `${shortName}: ${file}`)
+    const shortHead = head.map((cell) => shortNames.get(cell) ?? cell)
     return renderTable([sweep.stage, ...legend].join(', '), shortHead, rows, {
-      drop,
-      right: [...numbers.values()],
+      drop: droppableColumns,
+      right: [...shortNames.values()],
     })
   }
   // If the table is too wide, numbered files are tried first, and only then are latencies dropped.

@@ -1,3 +1,6 @@
+// The report of one result as text. Its first lines have the format of the Go client. A "group" is
+// all clients with one role: a run has one group, or else publishers and subscribers.
+
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import {bytes, counted, duration, formatNumber} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
@@ -27,14 +30,16 @@ import {medianRun, selectColumns} from '../result/selection.ts'
 import {sum, toSpread} from '../result/totals.ts'
 import {listDeliveryRows} from './delivery.ts'
 
-const MAX_ERRORS = 5
-/** Faults that are 0 get no row. This hides those that the delivery check shows in its own rows. */
-const WITHOUT_DELIVERY_FAULTS = {lost: 0, unanswered: 0, duplicates: 0, redelivered: 0}
+const MAX_ERROR_MESSAGES = 5
+/**
+ * The faults that `js pubsub` shows under the title `Delivery`. They are set to 0 in the totals of
+ * a group, so that they get no second row there.
+ */
+const ZERO_DELIVERY_FAULTS = {lost: 0, unanswered: 0, duplicates: 0, redelivered: 0}
 
 /**
- * Renders a result: the lines of the Go client, faults, and the distribution of latencies. With
- * several runs, these are of the run with the median rate, followed by a table of all runs. Each
- * part ends with a newline, so that joining them leaves an empty line.
+ * Renders the rates, the faults and the distribution of latencies of the run with the median rate,
+ * and a table of all runs if there are several.
  */
 export function renderResult(result: BenchmarkResult): Text {
   const median = medianRun(result)
@@ -44,10 +49,11 @@ export function renderResult(result: BenchmarkResult): Text {
 
   const {run, index} = median
   const hasDeliveryCheck = run.delivery !== undefined
-  const loss =
+  const lossLine =
     isUnmeasuredLoss(result, 'lost') && !hasDeliveryCheck ? `Lost: ${NOT_MEASURED}\n` : ''
-  const backlog = run.backlog === undefined ? '' : `Backlog: ${formatNumber(run.backlog)}\n`
-  const parts: Text[] = [join([renderLines(result.plan, run), loss, backlog], '')]
+  const backlogLine = run.backlog === undefined ? '' : `Backlog: ${formatNumber(run.backlog)}\n`
+  // Each part ends with a newline, so that joining them leaves an empty line.
+  const parts: Text[] = [join([renderLines(result.plan, run), lossLine, backlogLine], '')]
   if (result.runs.length > 1) {
     parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
   }
@@ -56,7 +62,7 @@ export function renderResult(result: BenchmarkResult): Text {
     // The first group sends the messages, so the target rate applies to it.
     const rows = [
       ...(i === 0 ? targetRows(result.plan, run, totals) : []),
-      ...faultRows(hasDeliveryCheck ? {...totals, ...WITHOUT_DELIVERY_FAULTS} : totals),
+      ...faultRows(hasDeliveryCheck ? {...totals, ...ZERO_DELIVERY_FAULTS} : totals),
     ]
     if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)
   }
@@ -83,9 +89,9 @@ const unlessZero = (value = 0) => (value > 0 ? formatNumber(value) : undefined)
 
 function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
   const messages = errors
-    .slice(0, MAX_ERRORS)
+    .slice(0, MAX_ERROR_MESSAGES)
     .map(({message, count}) => `${formatNumber(count)} x ${message}`)
-  const more = errors.length - MAX_ERRORS
+  const more = errors.length - MAX_ERROR_MESSAGES
   if (more > 0) messages.push(`and ${counted(more, 'other message')}`)
 
   return withoutEmptyRows([
@@ -117,31 +123,30 @@ function renderRuns(result: BenchmarkResult): Text {
     ...columns.map((name) => formatCell(name, getFigure(name).read(run))),
   ])
 
-  const totals = columns.map((name) => {
+  const spreads = columns.map((name) => {
     const {min, median, max} = toSpread(
       runs.map(getFigure(name).read).filter((value) => value !== undefined),
     )
     return [min, median, max].map((value) => formatCell(name, value)).join('\n')
   })
   return renderTable('Runs', ['Run', ...columns.map((name) => getFigure(name).head)], rows, {
-    totals: ['min\nmedian\nmax', ...totals],
+    totals: ['min\nmedian\nmax', ...spreads],
   })
 }
 
-const MAX_LINES = 100
+const MAX_CLIENT_LINES = 100
 
 type Group = {title: string; role: ClientRole; totals: Totals; clients: ClientResult[]}
 
-/** The groups of a run: for `pubsub`, publishers and subscribers. */
 export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
   const {title, clients} = kinds[kind]
   if (!run.publishers) return [{title, role: clients.role, totals: run, clients: run.clients}]
 
-  const group = (of: ClientRole, totals: Totals): Group => ({
-    title: getGroupTitle(kind, of),
-    role: of,
+  const group = (role: ClientRole, totals: Totals): Group => ({
+    title: getGroupTitle(kind, role),
+    role,
     totals,
-    clients: run.clients.filter((client) => client.role === of),
+    clients: run.clients.filter((client) => client.role === role),
   })
   // The totals of such a run are those of its subscribers.
   const {publishers, ...subscribers} = run
@@ -161,16 +166,16 @@ export const renderLines = (plan: BenchmarkPlan, run: Run): Span =>
     return `\n${lines.join('\n')}\n`
   })
 
-function formatGroup({title, totals, clients}: Group, isShort: boolean): string[] {
-  const name = isShort ? title : `NATS ${title}`
+function formatGroup({title, totals, clients}: Group, isTerminal: boolean): string[] {
+  const name = isTerminal ? title : `NATS ${title}`
   const latencySuffix = (latency: LatencyStats | undefined) =>
-    latency && !isShort ? formatLineLatencies(latency) : ''
+    latency && !isTerminal ? formatLineLatencies(latency) : ''
   if (clients.length <= 1) {
     return [`${name} stats: ${formatRates(totals)}${latencySuffix(totals.latency)}`]
   }
 
   const lines = clients
-    .slice(0, MAX_LINES)
+    .slice(0, MAX_CLIENT_LINES)
     .map(
       (client, n) =>
         `  [${n + 1}] ${formatRates(client)}${latencySuffix(client.latency)} (${formatNumber(client.messages)} msgs)`,
@@ -178,13 +183,13 @@ function formatGroup({title, totals, clients}: Group, isShort: boolean): string[
 
   return [
     ...lines,
-    ...(clients.length > MAX_LINES
-      ? [`  … and ${counted(clients.length - MAX_LINES, 'client')} more`]
+    ...(clients.length > MAX_CLIENT_LINES
+      ? [`  … and ${counted(clients.length - MAX_CLIENT_LINES, 'client')} more`]
       : []),
     '',
     ` ${name} aggregated stats: ${formatRates(totals)}`,
-    ` message rates ${formatSpread(clients.map((client) => client.rate))} msgs`,
-    ...(totals.latency && !isShort
+    ` message rates ${formatRateSpread(clients.map((client) => client.rate))} msgs`,
+    ...(totals.latency && !isTerminal
       ? [` latencies per operation ${formatAggregatedLatencies(totals.latency)}`]
       : []),
   ]
@@ -199,10 +204,10 @@ function formatLineLatencies({min, mean, max, p50, p90, p99, p999}: LatencyStats
 
 const joinNamedValues = (
   values: {[name: string]: number},
-  write: (value: number) => string,
+  format: (value: number) => string,
 ): string =>
   Object.entries(values)
-    .map(([name, value]) => `${name} ${write(value)}`)
+    .map(([name, value]) => `${name} ${format(value)}`)
     .join(' | ')
 
 /** Only P99.9 has a colon, like in the Go client. */
@@ -221,7 +226,7 @@ const formatAggregatedLatencies = ({
     formatMicroseconds,
   )
 
-function formatSpread(values: number[]): string {
+function formatRateSpread(values: number[]): string {
   const avg = sum(values) / values.length
   const variance = sum(values.map((value) => (value - avg) ** 2)) / values.length
   return joinNamedValues(
@@ -273,12 +278,13 @@ const PERCENTILES: [percentile: number, samples: number][] = [
 /** A bar for each percentile, on a logarithmic scale. */
 export function renderDistribution(latency: LatencyStats): Span {
   const {of, count, min, mean, max, stddev} = latency
-  const at = createPercentileReader(latency)
+  const readPercentile = createPercentileReader(latency)
   const percentiles = PERCENTILES.filter(([, samples]) => count >= samples)
-  const values = [['min', min], ...percentiles.map(([p]) => [`P${p}`, at(p)]), ['max', max]] as [
-    string,
-    number,
-  ][]
+  const values = [
+    ['min', min],
+    ...percentiles.map(([p]) => [`P${p}`, readPercentile(p)]),
+    ['max', max],
+  ] as [string, number][]
   const bars = values.map(([name, value]): Bar => ({name, value, text: formatLatency(value)}))
   const title = `Latency of ${of}: ${counted(count, 'sample')}, mean ${formatLatency(mean)}, standard deviation ${formatLatency(stddev)}`
   return styled`${title}\n\n${renderLogBars(bars, formatLatencyTick)}`

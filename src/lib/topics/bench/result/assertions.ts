@@ -1,6 +1,9 @@
-// An assertion is a condition of --assert, such as `p99 <= 5ms`. `checkAssertionsOf` gives the
-// verdict. It does more than compare numbers: a good rate or latency proves nothing if it leaves
-// out messages that failed, unless an assertion on `errors` accepts those.
+// An assertion is a condition of --assert for a figure, such as `p99 <= 5ms`. With a ratio such as
+// `rate >= 0.95x`, the threshold depends on `first`, the first result of `nats bench compare`.
+// `checkAssertionsOf` does more than compare numbers. Rates and latencies cover only the messages
+// that succeeded, so an assertion on them also fails if there is an "omission": messages failed,
+// an agent was lost, or --find-rate did not finish. An assertion on `errors` can accept failed
+// messages and a lost agent.
 
 import {type CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -42,24 +45,27 @@ const GRAMMAR_HINT =
   'write NAME >= VALUE, with >=, <=, ==, > or <, for example "rate >= 1e6", "p99 <= 5ms" or "rate >= 0.95x"'
 
 /** Multiplies a number. Returns undefined if it is missing or negative. */
-const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
+const scaleIfValid = (value: Integer | undefined, factor = 1): number | undefined =>
   value === undefined || value < 0 ? undefined : Number(value) * factor
 
 /** Reads the value of an assertion in the unit of its figure: microseconds for a latency. */
-const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => number | undefined}> = {
-  rate: {wanted: 'a rate, for example 10k or 1e6', read: parseDecimal},
-  count: {wanted: 'a count, for example 0 or 10k', read: parseDecimal},
+const THRESHOLD_READERS: Record<
+  FigureUnit,
+  {description: string; read: (text: string) => number | undefined}
+> = {
+  rate: {description: 'a rate, for example 10k or 1e6', read: parseDecimal},
+  count: {description: 'a count, for example 0 or 10k', read: parseDecimal},
   byte_rate: {
-    wanted: 'a size, for example 100MiB',
-    read: (text) => scaled(parseBytes(text)) ?? parseDecimal(text),
+    description: 'a size, for example 100MiB',
+    read: (text) => scaleIfValid(parseBytes(text)) ?? parseDecimal(text),
   },
   seconds: {
-    wanted: 'a duration, for example 10s',
-    read: (text) => scaled(parseMilliseconds(text), 1 / 1000) ?? parseDecimal(text),
+    description: 'a duration, for example 10s',
+    read: (text) => scaleIfValid(parseMilliseconds(text), 1 / 1000) ?? parseDecimal(text),
   },
   latency: {
-    wanted: 'a duration, for example 5ms',
-    read: (text) => scaled(parseMilliseconds(text), 1000),
+    description: 'a duration, for example 5ms',
+    read: (text) => scaleIfValid(parseMilliseconds(text), 1000),
   },
 }
 
@@ -81,11 +87,11 @@ export function parseAssertion(text: string): Assertion {
   }
 
   const ratio = /^(\d+(?:\.\d+)?|\.\d+)x$/i.exec(value)
-  const {wanted, read} = READERS[getFigure(name as FigureName).unit]
+  const {description, read} = THRESHOLD_READERS[getFigure(name as FigureName).unit]
   const number = ratio ? Number(ratio[1]) : read(value)
   if (number === undefined) {
     throw new UsageError(
-      `--assert: ${quote(value)} is not valid for ${name}; give ${wanted}`,
+      `--assert: ${quote(value)} is not valid for ${name}; give ${description}`,
       GRAMMAR_HINT,
     )
   }
@@ -109,21 +115,20 @@ export const appliesToEachStep = ({name}: Assertion): boolean =>
 const isRateOrLatency = (name: FigureName): boolean =>
   ['rate', 'byte_rate', 'latency'].includes(getFigure(name).unit)
 
-/** Rates and latencies leave out unanswered messages, which are the slowest. */
-const lacksAnswers = (result: BenchmarkResult, name: FigureName): boolean =>
+/** Unanswered messages are the slowest, so a rate or latency without them would be too good. */
+const omitsUnansweredMessages = (result: BenchmarkResult, name: FigureName): boolean =>
   isRateOrLatency(name) && Boolean(summarizeFigure(result, 'unanswered')?.value)
 
-/** Undefined if it was not measured. Results have 0 duplicates even if no client counted them. */
+/** Returns undefined if the figure was not measured, or omits unanswered messages. */
 function readAssertableFigure(result: BenchmarkResult, name: FigureName): number | undefined {
+  // Results have 0 duplicates even if no client counted them.
   if (name === 'duplicates' && !countsDuplicates(result.plan)) return undefined
-  if (lacksAnswers(result, name)) return undefined
+  if (omitsUnansweredMessages(result, name)) return undefined
   return summarizeFigure(result, name)?.value
 }
 
 /**
  * Compares the figure of an assertion with its value. A figure that was not measured fails.
- *
- * @param first the result that ratios refer to
  */
 export function compareWithThreshold(
   {text, name, operator, value, relative}: Assertion,
@@ -131,13 +136,13 @@ export function compareWithThreshold(
   first: BenchmarkResult,
 ): AssertionResult {
   const found = readAssertableFigure(result, name)
-  const base = relative ? readAssertableFigure(first, name) : undefined
-  if (found === undefined || (relative && base === undefined)) {
+  const foundInFirst = relative ? readAssertableFigure(first, name) : undefined
+  if (found === undefined || (relative && foundInFirst === undefined)) {
     return {assertion: text, held: false, found}
   }
 
-  const wanted = base === undefined ? value : value * base
-  const ratio = base ? found / base : undefined
+  const wanted = foundInFirst === undefined ? value : value * foundInFirst
+  const ratio = foundInFirst ? found / foundInFirst : undefined
   return {assertion: text, held: OPERATORS[operator](found, wanted), found, wanted, ratio}
 }
 
@@ -153,32 +158,29 @@ export function describeAssertion(
 
 /** Whether an assertion on `errors` accepts the failed messages of a result. */
 function allowsErrors(assertions: Assertion[], result: BenchmarkResult, first = result) {
-  // `errors == 0` holds for a result without errors, but does not allow any.
-  const errors = Math.max(1, readAssertableFigure(result, 'errors') ?? 0)
+  // `errors == 0` holds for a result without errors, but must not count as allowing any.
+  const errorsOrOne = Math.max(1, readAssertableFigure(result, 'errors') ?? 0)
   return assertions
     .filter(({name}) => name === 'errors')
     .some((assertion) => {
       const {wanted: threshold = 0} = compareWithThreshold(assertion, result, first)
-      return OPERATORS[assertion.operator](errors, threshold)
+      return OPERATORS[assertion.operator](errorsOrOne, threshold)
     })
 }
 
-/**
- * Whether a benchmark has failed only because of errors that its assertions allow. Failed messages
- * give the exit code `Partial`, but so do lost ones and an early end.
- */
+/** Whether a benchmark has failed only because of errors that its assertions allow. */
 export function isAcceptedFailure(
   assertions: Assertion[],
   result: BenchmarkResult,
   failure: CliError,
 ) {
+  // Errors give the exit code `Partial`, but so do lost messages and an early end.
   const hasOnlyErrors =
     !result.incomplete && result.runs.every((run) => !run.lost && !run.unanswered)
   return failure.exitCode === ExitCode.Partial && hasOnlyErrors && allowsErrors(assertions, result)
 }
 
-/** Why the rates and latencies of a result leave out some of its messages. */
-function describeOmission(result: BenchmarkResult): string | undefined {
+function describeFailedPart(result: BenchmarkResult): string | undefined {
   const errors = readAssertableFigure(result, 'errors')
   const lost = result.agents?.find((agent) => agent.lost !== undefined)
   if (lost) return `the agent ${lost.host} was lost`
@@ -187,8 +189,6 @@ function describeOmission(result: BenchmarkResult): string | undefined {
 
 /**
  * Checks assertions, and describes each finding. Ratios are not checked for the first result.
- *
- * @param first the result that ratios refer to
  */
 export function checkAssertionsOf(
   assertions: Assertion[],
@@ -197,7 +197,7 @@ export function checkAssertionsOf(
 ) {
   const findOmission = (one: BenchmarkResult) => {
     if (one.plan.findRate && one.incomplete) return 'the search did not finish'
-    const omission = allowsErrors(assertions, one, first) ? undefined : describeOmission(one)
+    const omission = allowsErrors(assertions, one, first) ? undefined : describeFailedPart(one)
     return omission && `${omission}; to accept that, add an assertion such as 'errors < 100'`
   }
   const findOmissionInFirst = () => {
@@ -210,7 +210,7 @@ export function checkAssertionsOf(
     .map((assertion): AssertionResult & {text: string} => {
       const {name, relative} = assertion
       const finding = compareWithThreshold(assertion, result, first)
-      const cause = lacksAnswers(result, name) ? ' for the unanswered messages' : ''
+      const cause = omitsUnansweredMessages(result, name) ? ' for the unanswered messages' : ''
       const text = describeAssertion(finding, name) + cause
       if (!finding.held || !isRateOrLatency(name)) return {...finding, text}
 

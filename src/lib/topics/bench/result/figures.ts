@@ -1,8 +1,7 @@
 // A figure is a number that can be shown, compared and asserted, such as `rate` or `p99`. FIGURES
 // defines how each is read from one run, and `summarizeFigure` combines the runs of a result.
-// A result lacks a figure if its kind never has one (`appliesTo`), or if its runs have no value
-// (`read`). But runs have a 0 for `lost` and `duplicates` even if no client has counted them.
-// `summarizeFigure` detects that only for `lost`.
+// A "fault" is anything that went wrong, even if the message then succeeded, such as a retry.
+// A run with subscribers has their totals at the top, and those of its publishers in `publishers`.
 
 import {bytes, formatNumber} from '#core/output/human.ts'
 import {getMeasuredClients} from '../kinds/client-shares.ts'
@@ -30,11 +29,11 @@ type FigureDefinition = {
 }
 
 const hasLatency = ({kind}: BenchmarkPlan) => getMeasuredClients(kind).latencyOf !== undefined
-/** The clients that split the messages among them are those that send them, or request them. */
+/** A client that gets its own part of the messages (`split`) publishes or requests them. */
 const sendsMessages = ({kind}: BenchmarkPlan) => kinds[kind].clients.distribution === 'split'
 /** Only `js pubsub` follows each message through a stream. */
 const checksDelivery = (plan: BenchmarkPlan) => measuresLoss(plan) && plan.stream !== undefined
-/** True for `js consume` and `js fetch`. */
+/** True for `js consume` and `js fetch`, where the server decides which client gets a message. */
 const sharesOneConsumer = ({kind}: BenchmarkPlan) =>
   kinds[kind].clients.role === 'consumer' && kinds[kind].clients.distribution === 'pool'
 
@@ -64,8 +63,8 @@ const faultCount = (
   appliesTo,
 })
 
-/** The totals of a run with subscribers leave out what happened to its publishers. */
-const faultCountOfAll = (
+/** Adds the faults of the publishers to those of the subscribers. */
+const faultCountOfBothSides = (
   head: string,
   name: 'errors' | 'retries' | 'reconnects',
 ): FigureDefinition => faultCount(head, (run) => run[name] + (run.publishers?.[name] ?? 0))
@@ -99,12 +98,11 @@ export const FIGURES = {
   sent: {
     head: 'Sent',
     unit: 'count',
-    // The totals of a run with subscribers are those of the subscribers, which send nothing.
     read: (run) => (run.publishers ?? run).sent,
     appliesTo: sendsMessages,
   },
   seconds: {head: 'Seconds', unit: 'seconds', read: (run) => run.seconds},
-  errors: faultCountOfAll('Errors', 'errors'),
+  errors: faultCountOfBothSides('Errors', 'errors'),
   lost: faultCount('Lost', (run) => run.lost, measuresLoss),
   not_sent: faultCount('Not Sent', (run) => (run.publishers ?? run).not_sent, sendsMessages),
   // Both sides can have some: subscribers wait for deliveries, and publishers for confirmations.
@@ -123,8 +121,8 @@ export const FIGURES = {
     combine: 'max',
     appliesTo: sharesOneConsumer,
   },
-  retries: faultCountOfAll('Retries', 'retries'),
-  reconnects: faultCountOfAll('Reconnects', 'reconnects'),
+  retries: faultCountOfBothSides('Retries', 'retries'),
+  reconnects: faultCountOfBothSides('Reconnects', 'reconnects'),
   out_of_order: faultCount('Out of Order', (run) => run.delivery?.out_of_order, checksDelivery),
   unknown: faultCount('Unknown Outcome', (run) => run.delivery?.unknown, checksDelivery),
   ack_pause: longestPause('Ack Pause', 'ack_pauses'),
@@ -163,7 +161,10 @@ export const NOT_MEASURED = 'not measured'
 export const isUnmeasuredLoss = (result: BenchmarkResult, name: FigureName): boolean =>
   name === 'lost' && !isLossMeasured(result)
 
-/** The figure over all runs of a result; undefined if it was not measured. */
+/**
+ * The figure over all runs of a result; undefined if it was not measured. The exception is
+ * `duplicates`, which is 0 if no client has counted them.
+ */
 export function summarizeFigure(
   result: BenchmarkResult,
   name: FigureName,

@@ -1,3 +1,6 @@
+// The types of a result, and the functions that collect its facts about the machine and the server.
+// Results are saved as JSON, and later versions read them, so their fields must keep their names.
+
 import {arch, availableParallelism, cpus, loadavg, platform, totalmem} from 'node:os'
 import type {NatsConnection} from '@nats-io/nats-core'
 import {flushWithin} from '#core/connection/flush.ts'
@@ -59,6 +62,8 @@ export type BenchmarkResult = {
   steps?: RateStep[]
 }
 
+// `found` is the measured value, and `wanted` the threshold, both in the unit of the figure. For an
+// assertion such as `rate >= 0.95x`, `ratio` is `found` divided by the value in the first result.
 export type AssertionResult = {
   assertion: string
   held: boolean
@@ -215,8 +220,8 @@ export function describeEnvironment(version: string, threads: number): Environme
   }
 }
 
-/** The measured server. */
-export async function serverFacts(
+/** Returns the facts in the INFO of the connected server, and measures the round trip to it. */
+export async function measureServer(
   connection: NatsConnection,
   settings: Settings,
 ): Promise<BenchServerFacts> {

@@ -1,3 +1,8 @@
+// A group is the clients of a benchmark that run in one place: a thread, or an agent on another
+// machine. The engine controls all groups through `ClientGroup`, and `LocalGroup` does the work.
+// Each of its clients has a `member` (its number and role), a connection, and a `workload` (what it
+// does). For each run it gets a `share` (its part of the messages) and a `tally` (its counters).
+
 import {setMaxListeners} from 'node:events'
 import {monitorEventLoopDelay} from 'node:perf_hooks'
 import {deferred} from '@nats-io/nats-core'
@@ -22,7 +27,7 @@ import {type ClientReport, Tally} from '../measure/tally.ts'
 import {measureUtilization} from '../measure/utilization.ts'
 import type {ClientRole, GroupMember, RunTime} from '../plan/plan.ts'
 import {getConnectedUrl} from '../plan/servers.ts'
-import {type AgentFacts, type BenchServerFacts, serverFacts} from '../result/result.ts'
+import {type AgentFacts, type BenchServerFacts, measureServer} from '../result/result.ts'
 import type {GroupReport} from '../result/totals.ts'
 import {BenchClient, ClientRun} from '../workload/client.ts'
 import {MessagePool, type Workload, type WorkloadFacts} from '../workload/workload.ts'
@@ -60,16 +65,13 @@ export type GroupEvents = {
 export interface ClientGroup {
   readonly members: GroupMember[]
   readonly agent?: AgentFacts
-  /** Maximum delay of a command to this group, in milliseconds. */
-  readonly lead?: number
+  /** How long a call such as `run` can take to reach the clients. */
+  readonly maxOrderDelayMs?: number
   /** Prepares a run, so that no early message of another client is missed. */
   prepare(order: RunOrder): Promise<void>
   run(time: RunTime): Promise<GroupReport>
-  /**
-   * Passes the number of messages that each publisher sent to the clients, when all publishers are
-   * done.
-   */
-  reportPublished(published: Map<number, number>): void
+  /** Tells the subscribers how many messages each publisher has sent, when all are done. */
+  reportPublished(messagesByPublisher: Map<number, number>): void
   stop(): void
   close(): Promise<void>
 }
@@ -77,22 +79,24 @@ export interface ClientGroup {
 /**
  * Prepares a run of groups that share counters and a pool.
  *
- * @param number from 0; -1 is the warm-up
+ * @param runNumber from 0; -1 is the warm-up
  * @param shift for agents: by how many milliseconds the coordinator's clock is ahead
  */
 export async function prepareAll(
   groups: ClientGroup[],
   options: GroupOptions,
-  number: number,
+  runNumber: number,
   shift?: number,
 ): Promise<void> {
   const {plan, facts, members, counters, pool} = options
   const feasiblePlan = limitMessages(plan, facts.available)
   const roles = assignRoles(plan)
   new Float64Array(counters).fill(0)
-  new MessagePool(pool).fill(countPoolMessages(feasiblePlan, number, members, roles.length))
+  new MessagePool(pool).fill(countPoolMessages(feasiblePlan, runNumber, members, roles.length))
   await Promise.all(
-    groups.map((group) => group.prepare({...createRunOrder(feasiblePlan, number, roles), shift})),
+    groups.map((group) =>
+      group.prepare({...createRunOrder(feasiblePlan, runNumber, roles), shift}),
+    ),
   )
 }
 
@@ -111,19 +115,17 @@ export async function startAll<C extends ClientGroup>(starting: Promise<C>[]): P
 
 /** What the latencies of a client measure. */
 function describeLatency({kind, way}: BenchmarkPlan, role: ClientRole): string {
-  // `nats latency` receives its messages on another server, so they make no round trip.
+  // `deliver` is the way of `nats latency`: it receives on another server, without a round trip.
   if (way === 'deliver') return 'delivery'
   const {clients, subscribers} = kinds[kind]
   return (role === subscribers?.role ? subscribers : clients).latencyOf ?? ''
 }
 
 /**
- * Fails if a client is disconnected at the end of a run. Nothing else may show that: while it
- * waited to reconnect, it sent no message that could fail.
- *
- * @throws CliError if it could not send messages that were due
+ * A client that waits to reconnect sends no message that could fail. Without this check, its run
+ * would count as a success although messages of its schedule are missing.
  */
-function checkConnected(client: BenchClient, run: ClientRun): void {
+function failIfDisconnectedAndBehind(client: BenchClient, run: ClientRun): void {
   const {number, share, dueMessages, tally, cancelled} = run
   const isBehind = share.rate !== undefined && tally.sent < dueMessages
   if (client.isConnected || number < 0 || cancelled.aborted || !isBehind) return
@@ -137,7 +139,7 @@ async function describeServerIfOther({connection}: BenchClient, {server, setting
   const isSame =
     server?.id === connection.info?.server_id &&
     server?.url === getConnectedUrl(connection, settings)
-  return isSame ? undefined : serverFacts(connection, settings)
+  return isSame ? undefined : measureServer(connection, settings)
 }
 
 type RunningClient = {member: GroupMember; client: BenchClient; workload: Workload}
@@ -149,10 +151,11 @@ export class LocalGroup implements ClientGroup {
   private readonly events: GroupEvents
   private readonly clients: RunningClient[] = []
   /** The server of client 0, if this group has that client, and the command has another server. */
-  private server: BenchServerFacts | undefined
-  private cancel = new AbortController()
-  /** Resolves when all publishers have finished the current run. */
-  private published = deferred<Map<number, number>>()
+  private firstClientServer: BenchServerFacts | undefined
+  /** `prepare` replaces this and `allPublished` for each run. */
+  private cancelRun = new AbortController()
+  /** `reportPublished` resolves it with the number of messages of each publisher. */
+  private allPublished = deferred<Map<number, number>>()
 
   private constructor(options: GroupOptions, events: GroupEvents) {
     this.options = options
@@ -176,7 +179,9 @@ export class LocalGroup implements ClientGroup {
             throw error
           })
         group.clients.push({member, client, workload})
-        if (member.client === 0) group.server = await describeServerIfOther(client, options)
+        if (member.client === 0) {
+          group.firstClientServer = await describeServerIfOther(client, options)
+        }
       }
 
       // The server must have the subscriptions before anything is sent.
@@ -190,12 +195,12 @@ export class LocalGroup implements ClientGroup {
 
   async prepare({number, shares, shift}: RunOrder): Promise<void> {
     if (shift !== undefined) shiftClock(shift)
-    this.cancel = new AbortController()
-    const cancelled = this.cancel.signal
+    this.cancelRun = new AbortController()
+    const cancelled = this.cancelRun.signal
     // Each client listens to it.
     setMaxListeners(0, cancelled)
-    this.published = deferred()
-    const {published} = this
+    this.allPublished = deferred()
+    const {allPublished: published} = this
 
     const counters = new Float64Array(this.options.counters)
     const preparing = this.clients.map(({member, client, workload}) => {
@@ -211,24 +216,24 @@ export class LocalGroup implements ClientGroup {
   }
 
   async run(time: RunTime): Promise<GroupReport> {
-    const delay = monitorEventLoopDelay({resolution: 10})
-    await waitExactlyUntil(time.start, this.cancel.signal)
-    delay.enable()
+    const eventLoopDelay = monitorEventLoopDelay({resolution: 10})
+    await waitExactlyUntil(time.start, this.cancelRun.signal)
+    eventLoopDelay.enable()
     const readUtilization = measureUtilization()
     const readLatencies = this.recordLatencies(time.start)
     const reportBuilders = await Promise.all(
-      this.clients.map((client) => this.runOne(client, time)),
+      this.clients.map((client) => this.runClient(client, time)),
     )
-    delay.disable()
+    eventLoopDelay.disable()
 
     const utilization = readUtilization()
-    const p99 = delay.percentile(99) / 1e6
+    const delayP99Ms = eventLoopDelay.percentile(99) / 1e6
     const latencies = readLatencies()
 
     // Summarizing latencies takes a while, which would delay other clients of this thread.
     const clients = reportBuilders.map((build) => build())
-    const load = {utilization, delay_p99: Number.isFinite(p99) ? p99 : 0}
-    return {clients, load, latencies, server: this.server}
+    const load = {utilization, delay_p99: Number.isFinite(delayP99Ms) ? delayP99Ms : 0}
+    return {clients, load, latencies, server: this.firstClientServer}
   }
 
   /**
@@ -243,13 +248,13 @@ export class LocalGroup implements ClientGroup {
       .map(({client}) => client.currentRun.tally.latencies)
     for (const latencies of clientLatencies) latencies.timeline = recorder
 
-    let previous = start
+    let sampledAt = start
     const sample = () => {
       for (const latencies of clientLatencies) latencies.flush()
       const now = clock()
-      const middleSinceStart = (previous + now) / 2 - start
-      recorder.assignToIntervals(middleSinceStart, now - previous)
-      previous = now
+      const middleSinceStart = (sampledAt + now) / 2 - start
+      recorder.assignToIntervals(middleSinceStart, now - sampledAt)
+      sampledAt = now
     }
     const timer = setInterval(sample, INTERVAL_MS).unref()
     return () => {
@@ -260,7 +265,7 @@ export class LocalGroup implements ClientGroup {
   }
 
   /** Does the work of a client in a run. Returns the function that builds its report. */
-  private async runOne(
+  private async runClient(
     {member, client, workload}: RunningClient,
     time: RunTime,
   ): Promise<() => ClientReport> {
@@ -278,22 +283,22 @@ export class LocalGroup implements ClientGroup {
       if (!cancelled.aborted) await Promise.race([workload.work(run), client.failed])
       // After a failure, `client.run` stays set, because `work` may still be using it.
       client.run = undefined
-      checkConnected(client, run)
+      failIfDisconnectedAndBehind(client, run)
     } catch (error) {
       failure = describeError(error)
       this.events.failed(member.client, failure)
     }
 
-    const sends = splitsMessages(plan, member.role)
+    const isSender = splitsMessages(plan, member.role)
     // The time after the last message counts if the client was waiting to reconnect, or sleeping.
-    const wasWaiting = !client.isConnected || (sends && Boolean(plan.sleep))
+    const wasWaiting = !client.isConnected || (isSender && Boolean(plan.sleep))
     const unsent = run.finish(wasWaiting)
     if (member.role === 'publisher') this.events.published(member.client, tally.messages)
     const reconnects = client.reconnects - reconnectsBefore
     const latencyOf = describeLatency(plan, member.role)
     return () => ({
       ...tally.report(member, latencyOf, reconnects),
-      ...(sends && tally.summarizeSending(run.dueMessages)),
+      ...(isSender && tally.summarizeSending(run.dueMessages)),
       unsent,
       server,
       rtt,
@@ -302,12 +307,12 @@ export class LocalGroup implements ClientGroup {
     })
   }
 
-  reportPublished(published: Map<number, number>): void {
-    this.published.resolve(published)
+  reportPublished(messagesByPublisher: Map<number, number>): void {
+    this.allPublished.resolve(messagesByPublisher)
   }
 
   stop(): void {
-    this.cancel.abort()
+    this.cancelRun.abort()
   }
 
   async close(): Promise<void> {

@@ -33,9 +33,9 @@ import {
   type BenchmarkResult,
   type BenchServerFacts,
   describeEnvironment,
+  measureServer,
   type RateStep,
   type Run,
-  serverFacts,
 } from '../result/result.ts'
 import {TimelineRecorder} from '../result/timeline.ts'
 import {combineRun, isLossMeasured, sum, toSpread} from '../result/totals.ts'
@@ -52,10 +52,9 @@ import {
 } from './client-group.ts'
 import {startOnThisMachine} from './threads.ts'
 
-/** Time between the order to run and the start of the run, so that all threads are ready. */
-const LEAD_MS = 50
-/** The same time if all clients run in this thread. */
-const LEAD_HERE_MS = 2
+/** The time between the order to run and the start of the run, so that all threads are ready. */
+const START_DELAY_MS = 50
+const START_DELAY_IN_THIS_THREAD_MS = 2
 const CHECK_INTERVAL_MS = 50
 const REPAIR_INTERVAL_MS = 250
 /** How long the result of a stopped benchmark waits for the server, whatever --timeout is. */
@@ -68,7 +67,6 @@ const STOPPED_BACKLOG_WAIT_MS = 1000
  */
 const FIRST_MESSAGE_WAIT_FACTOR = 10
 
-/** The environment of a benchmark. */
 export type EngineEnvironment = {
   settings: Settings
   version: string
@@ -116,9 +114,9 @@ export type BenchmarkOutcome = {result: BenchmarkResult; failure?: CliError}
 /**
  * Returns the start time of a run.
  *
- * @param lead the maximum delay of a command to start
+ * @param minDelayMs how long the order to start can take to reach all clients
  */
-export type ScheduleRun = (lead: number) => Promise<number>
+export type ScheduleRun = (minDelayMs: number) => Promise<number>
 
 /**
  * Runs one benchmark. Errors before the clients start are thrown, later ones are part of the
@@ -130,20 +128,20 @@ export type ScheduleRun = (lead: number) => Promise<number>
 export async function runBench(
   task: Task,
   env: ConfirmedEnvironment,
-  schedule: ScheduleRun = async (lead) => clock() + lead,
+  schedule: ScheduleRun = async (minDelayMs) => clock() + minDelayMs,
 ): Promise<BenchmarkOutcome> {
   const {plan} = task
   const {settings, connection, api, announcement, reporter, version, command, receiving} = env
   await env.agents?.find()
   const context = {plan, api, announcement, reporter}
   const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.(context)) ?? {facts: {}}
-  const explainFull = await checkTargetCapacity(context, setup)
+  const hintIfStreamWasFull = await checkTargetCapacity(context, setup)
 
   const bench = new RunningBenchmark(task, env, setup, schedule)
   const started = new Date().toISOString()
   try {
-    const server = await serverFacts(connection, settings)
-    const receiver = receiving && (await serverFacts(receiving.connection, receiving.settings))
+    const server = await measureServer(connection, settings)
+    const receiver = receiving && (await measureServer(receiving.connection, receiving.settings))
     await bench.connectClients(server)
     const runs = await bench.runAll()
     const {earlyEnd, agents} = bench
@@ -170,7 +168,7 @@ export async function runBench(
       agents: env.agents && agents,
     }
     const failure = findFailure(result, earlyEnd)
-    if (failure) failure.hint ??= explainFull?.(runs)
+    if (failure) failure.hint ??= hintIfStreamWasFull?.(runs)
     return {result, failure}
   } finally {
     await bench.close()
@@ -211,36 +209,37 @@ function withDedupWindow(plan: BenchmarkPlan, {stream}: WorkloadSetup): Benchmar
 class RunningBenchmark {
   readonly id = nuid.next()
   groups: ClientGroup[] = []
+  /** The reason of the first `stop`, or that the stream had too few messages to read. */
   earlyEnd: EarlyEnd | undefined
   /** The server of the first client, if the command's own connection has another one. */
   firstClientServer: BenchServerFacts | undefined
   /** The `clock()` of the first `stop`. */
   private stoppedAt: number | undefined
-  private readonly words: string[]
+  private readonly agentWords: string[]
   private readonly env: ConfirmedEnvironment
   private readonly setup: WorkloadSetup
   private readonly schedule: ScheduleRun
-  private readonly options: GroupOptions
+  private readonly groupOptions: GroupOptions
   /** The number of messages of each publisher that has finished the current run, by client. */
-  private published = new Map<number, number>()
+  private publishedByClient = new Map<number, number>()
 
   constructor(task: Task, env: ConfirmedEnvironment, setup: WorkloadSetup, schedule: ScheduleRun) {
     const {plan, payload, words} = task
     const members = assignRoles(plan).map((role, client) => ({client, role}))
-    const isSpread = env.agents !== undefined || env.settings.server.value.length > 1
-    this.words = words
+    const mayUseSeveralServers = env.agents !== undefined || env.settings.server.value.length > 1
+    this.agentWords = words
     this.env = env
     this.setup = setup
     this.schedule = schedule
 
-    this.options = {
+    this.groupOptions = {
       plan,
       payload,
       id: this.id,
       members,
       settings: env.settings,
       receiving: env.receiving?.settings,
-      facts: {...setup.facts, available: setup.available, isSpread},
+      facts: {...setup.facts, available: setup.available, isSpread: mayUseSeveralServers},
       counters: sharedCounters(members.length),
       pool: new SharedArrayBuffer(8),
     }
@@ -254,60 +253,61 @@ class RunningBenchmark {
     return this.agents.some(({lost}) => lost !== undefined)
   }
 
-  /** Connects the clients. */
   async connectClients(server: BenchServerFacts): Promise<void> {
-    const {options, words, env} = this
-    options.server = server
+    const {groupOptions, agentWords, env} = this
+    groupOptions.server = server
     const {reporter, agents, observer} = env
     const events: GroupEvents = {
       reporter,
       failed: (_client, failed) => this.stop({failed}),
       published: (client, messages) => {
-        this.published.set(client, messages)
-        this.reportIfPublished()
+        this.publishedByClient.set(client, messages)
+        this.informSubscribersIfAllPublished()
       },
     }
 
     const onAgentLost = ({host, lost}: AgentFacts) => {
       reporter.inform(`Agent ${host} was lost: ${lost}`)
-      this.reportIfPublished()
+      this.informSubscribersIfAllPublished()
     }
 
     this.groups = await (agents
-      ? agents.start(words, options, {...events, lost: onAgentLost})
-      : startOnThisMachine(options, events))
+      ? agents.start(agentWords, groupOptions, {...events, lost: onAgentLost})
+      : startOnThisMachine(groupOptions, events))
     observer?.clientsConnected?.(this.agents, this.setup.stream)
   }
 
   async runAll(): Promise<Run[]> {
-    const {warmup, repeat} = this.options.plan
+    const {warmup, repeat} = this.groupOptions.plan
     if (warmup) await this.runOnce(-1)
 
     const runs: Run[] = []
-    for (let number = 0; number < repeat && !this.earlyEnd && !this.hasLostAgent; number++) {
-      runs.push(await this.runOnce(number))
+    for (let i = 0; i < repeat && !this.earlyEnd && !this.hasLostAgent; i++) {
+      runs.push(await this.runOnce(i))
     }
 
-    this.earlyEnd ??= findMessageShortage(this.options.plan, this.setup, runs)
+    this.earlyEnd ??= findMessageShortage(this.groupOptions.plan, this.setup, runs)
     return runs
   }
 
-  /** @param number from 0; -1 is the warm-up */
-  private async runOnce(number: number): Promise<Run> {
-    const {options, groups, env} = this
-    const {plan} = options
+  /** @param runNumber from 0; -1 is the warm-up */
+  private async runOnce(runNumber: number): Promise<Run> {
+    const {groupOptions, groups, env} = this
+    const {plan} = groupOptions
     await this.setup.beforeRun?.()
-    this.published = new Map()
-    await prepareAll(groups, options, number)
+    this.publishedByClient = new Map()
+    await prepareAll(groups, groupOptions, runNumber)
 
-    const isHere = groups.every((group) => group instanceof LocalGroup)
-    const lead = isHere ? LEAD_HERE_MS : LEAD_MS + maxOfList(groups.map((group) => group.lead ?? 0))
-    const start = await this.schedule(lead)
+    const isAllInThisThread = groups.every((group) => group instanceof LocalGroup)
+    const minDelayMs = isAllInThisThread
+      ? START_DELAY_IN_THIS_THREAD_MS
+      : START_DELAY_MS + maxOfList(groups.map((group) => group.maxOrderDelayMs ?? 0))
+    const start = await this.schedule(minDelayMs)
     const started = new Date(Date.now() + start - clock()).toISOString()
     const running = Promise.all(
-      groups.map((group) => group.run({start, duration: getRunDuration(plan, number)})),
+      groups.map((group) => group.run({start, duration: getRunDuration(plan, runNumber)})),
     )
-    env.observer?.runBegins?.(number, plan)
+    env.observer?.runBegins?.(runNumber, plan)
 
     const timeline = await this.watch(running, start)
     const reports = await running
@@ -315,8 +315,8 @@ class RunningBenchmark {
     env.observer?.runEnds?.()
     const interrupted = this.earlyEnd?.interrupted ? true : undefined
     // The stamp in the bodies tells the messages of this run from others in the stream.
-    const storedRun = {stamp: toRunHash(options.id, number), elapsed: clock() - start}
-    const shouldReadStored = number >= 0 && !this.earlyEnd
+    const storedRun = {stamp: toRunHash(groupOptions.id, runNumber), elapsed: clock() - start}
+    const shouldReadStored = runNumber >= 0 && !this.earlyEnd
     const stored = shouldReadStored
       ? await this.setup.readStored?.(storedRun, env.signal)
       : undefined
@@ -336,8 +336,9 @@ class RunningBenchmark {
    */
   private async watch(running: Promise<unknown>, start: number): Promise<Run['timeline']> {
     const {signal, observer} = this.env
-    const {plan, members} = this.options
-    const counters = new Float64Array(this.options.counters)
+    const {plan, members} = this.groupOptions
+    // The messages of each client by its number, and then the errors of each client.
+    const counters = new Float64Array(this.groupOptions.counters)
     const timeline = new TimelineRecorder()
     const finished = new AbortController()
     const finish = () => finished.abort()
@@ -347,10 +348,10 @@ class RunningBenchmark {
     if (signal.aborted) interrupt()
     signal.addEventListener('abort', interrupt, {once: true})
 
-    const measured = members.filter(({role}) => role === getMeasuredClients(plan.kind).role)
-    // A fraction is the progress of an unfinished message. It counts as activity, but not as done.
-    const countDone = () => sum(measured.map(({client}) => Math.floor(counters[client]!)))
-    const repairing = this.repairWhenStalled(measured, finished.signal)
+    const measuredMembers = members.filter(({role}) => role === getMeasuredClients(plan.kind).role)
+    // A counter has a fraction while a large message is on its way, so that the run is not idle.
+    const countDone = () => sum(measuredMembers.map(({client}) => Math.floor(counters[client]!)))
+    const repairing = this.repairWhenStalled(measuredMembers, finished.signal)
     // The sum of all messages and errors when it last changed, and that time.
     let lastActivity: number | undefined
     let activeAt = Math.max(start, clock())
@@ -384,14 +385,17 @@ class RunningBenchmark {
    * Lets the set-up create a lost stream or consumer again, whenever a measured client has made no
    * progress. Errors other than NotFoundError can be temporary, so the next round tries again.
    */
-  private async repairWhenStalled(measured: GroupMember[], finished: AbortSignal): Promise<void> {
+  private async repairWhenStalled(
+    measuredMembers: GroupMember[],
+    finished: AbortSignal,
+  ): Promise<void> {
     const {repair} = this.setup
-    const counters = new Float64Array(this.options.counters)
+    const counters = new Float64Array(this.groupOptions.counters)
     while (repair && !this.earlyEnd) {
       const before = counters.slice()
       await sleep(REPAIR_INTERVAL_MS, finished)
       if (finished.aborted) return
-      if (measured.every(({client}) => counters[client] !== before[client])) continue
+      if (measuredMembers.every(({client}) => counters[client] !== before[client])) continue
 
       await repair().catch((error) => {
         if (error instanceof NotFoundError) this.stop({failed: describeError(error)})
@@ -403,36 +407,39 @@ class RunningBenchmark {
    * Stops the run after --idle-timeout without progress. After the shorter --timeout, it tells the
    * user why the benchmark still waits.
    *
-   * @param hasBegun whether any client has made progress in this run
+   * @param hasMadeProgress whether any client has made progress in this run
    */
-  private stopIfIdle(idleMs: number, hasBegun: boolean): void {
-    const {kind, idleTimeout, rate, sleep: pause = 0} = this.options.plan
-    const {isEndless, waitsForFirst} = kinds[kind]
+  private stopIfIdle(idleMs: number, hasMadeProgress: boolean): void {
+    const {kind, idleTimeout, rate, sleep: pause = 0} = this.groupOptions.plan
+    const {isEndless, waitsForFirst: waitsForOtherPublisher} = kinds[kind]
     if (isEndless || this.earlyEnd) return
 
     const link = getLink(this.env.connection)
     // With --sleep or a low rate, nothing happens between two messages.
     const plannedPauseMs = 2 * Math.max(pause, rate ? 1000 / rate : 0)
-    const limit =
-      (waitsForFirst && !hasBegun ? FIRST_MESSAGE_WAIT_FACTOR : 1) * idleTimeout + plannedPauseMs
-    if (idleMs > limit) {
-      this.stop({idle: goDuration(Math.round(limit))})
-    } else if (idleMs > link.timeout + plannedPauseMs && !waitsForFirst) {
+    const maxIdleMs =
+      (waitsForOtherPublisher && !hasMadeProgress ? FIRST_MESSAGE_WAIT_FACTOR : 1) * idleTimeout +
+      plannedPauseMs
+    if (idleMs > maxIdleMs) {
+      this.stop({idle: goDuration(Math.round(maxIdleMs))})
+    } else if (idleMs > link.timeout + plannedPauseMs && !waitsForOtherPublisher) {
       link.explainDelay(`a benchmark waits up to ${goDuration(idleTimeout)} (--idle-timeout)`)
     }
   }
 
-  /** Informs the subscribers in this benchmark when all publishers are done or lost. */
-  private reportIfPublished(): void {
-    const {plan, members} = this.options
+  /** The publishers on a lost agent count as done. */
+  private informSubscribersIfAllPublished(): void {
+    const {plan, members} = this.groupOptions
     if (plan.subscribers === undefined) return
 
-    const lost = new Set(
+    const lostMembers = new Set(
       this.groups.flatMap(({agent, members}) => (agent?.lost === undefined ? [] : members)),
     )
-    const publishers = members.filter((member) => member.role === 'publisher' && !lost.has(member))
-    if (!publishers.every(({client}) => this.published.has(client))) return
-    for (const group of this.groups) group.reportPublished(this.published)
+    const publishers = members.filter(
+      (member) => member.role === 'publisher' && !lostMembers.has(member),
+    )
+    if (!publishers.every(({client}) => this.publishedByClient.has(client))) return
+    for (const group of this.groups) group.reportPublished(this.publishedByClient)
   }
 
   private stop(earlyEnd: EarlyEnd): void {
@@ -442,7 +449,10 @@ class RunningBenchmark {
     for (const group of this.groups) group.stop()
   }
 
-  /** Waits for work on the server. A stopped benchmark needs its result even if that fails. */
+  /**
+   * Waits for work on the server. After a `stop`, it waits only until STOPPED_WAIT_MS have passed,
+   * and returns false for a timeout or an error, so that the benchmark still gets its result.
+   */
   private async finishesInTime(work: Promise<void>): Promise<boolean> {
     const finished = work.then(() => true)
     if (this.stoppedAt === undefined) return finished

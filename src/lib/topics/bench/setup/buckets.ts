@@ -1,3 +1,7 @@
+// Prepares the bucket for `bench kv` and `bench object`. A benchmark that puts creates a missing
+// bucket, and one that gets needs an existing one. Keys and objects have the names `0`, `1`, ….
+// The `facts` of a set-up go to the clients.
+
 import {NotFoundError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -22,7 +26,7 @@ const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   'max-bucket-size': maxBytes,
 })
 
-const toConfig = (kind: BucketKind, bucket: BucketPlan): StreamConfig =>
+const toStreamConfig = (kind: BucketKind, bucket: BucketPlan): StreamConfig =>
   kind === KV
     ? applyBucketOptions(newKvConfig(bucket), toBucketOptions(bucket))
     : newObjectConfig(bucket.name, toBucketOptions(bucket))
@@ -36,13 +40,13 @@ export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<Wo
 /** For a dry run: whether the bucket exists, or can be created. */
 export async function checkBenchBucket(
   {plan, api, dryRun, defaults, info}: DryRunContext,
-  creates: boolean,
+  createsMissingBucket: boolean,
 ): Promise<void> {
   if (info) return
 
   const kind = plan.kind.startsWith('object') ? OBJECT : KV
-  const wanted = withOpenFields(toConfig(kind, plan.bucket!), plan)
-  if (creates) await dryRun.simulateCreateStream(await defaults.complete(wanted))
+  const wanted = withOpenFields(toStreamConfig(kind, plan.bucket!), plan)
+  if (createsMissingBucket) await dryRun.simulateCreateStream(await defaults.complete(wanted))
   else await findBucket(api, kind, plan.bucket!.name)
 }
 
@@ -63,7 +67,7 @@ async function setUpPutting(
   kind: BucketKind,
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
-  const config = toConfig(kind, plan.bucket)
+  const config = toStreamConfig(kind, plan.bucket)
   const found = await ifFound(streamInfo(api, config.name))
   const info = found
     ? await applyGivenFlags(found, config, context)
@@ -83,41 +87,46 @@ async function setUpPutting(
 }
 
 /** The flags that can change an existing bucket, with the field of its stream and its title. */
-const SETTINGS = {
+const CHANGEABLE_SETTINGS = {
   storage: {field: 'storage', title: 'storage'},
   replicas: {field: 'num_replicas', title: 'replicas'},
   history: {field: 'max_msgs_per_subject', title: 'history'},
   maxbytes: {field: 'max_bytes', title: 'maximum bytes'},
 }
 
-/** Applies the given flags to the bucket of an earlier benchmark. Other buckets are not changed. */
+/**
+ * Applies the flags that the user has typed to an existing bucket, if a benchmark has created it.
+ * It reports the settings that then still differ from `wanted`.
+ */
 async function applyGivenFlags(
   found: StreamInfo,
   wanted: StreamConfig,
   context: SetupContext<'bucket'>,
 ): Promise<StreamInfo> {
-  const {name, given = []} = context.plan.bucket
-  const changes = given
-    .map((flag) => SETTINGS[flag].field)
+  const {name, given: givenFlags = []} = context.plan.bucket
+  const changes = givenFlags
+    .map((flag) => CHANGEABLE_SETTINGS[flag].field)
     .filter((field) => wanted[field] !== found.config[field])
     .map((field) => [field, wanted[field]])
-  const isChanged = changes.length > 0 && isCreatedByBenchmark(found.config)
+  const shouldReconfigure = changes.length > 0 && isCreatedByBenchmark(found.config)
   const config = {...found.config, ...Object.fromEntries(changes)}
-  const info = isChanged ? await reconfigure(found, config, `bucket ${name}`, context) : found
+  const info = shouldReconfigure
+    ? await reconfigure(found, config, `bucket ${name}`, context)
+    : found
 
-  const different = listDifferences(info.config, wanted).join(', ')
-  if (different) {
+  const differences = listDifferences(info.config, wanted).join(', ')
+  if (differences) {
     context.reporter.inform(
-      isChanged
-        ? `Bucket ${name} keeps ${different}`
-        : `Using the existing bucket ${name} unchanged: ${different}`,
+      shouldReconfigure
+        ? `Bucket ${name} keeps ${differences}`
+        : `Using the existing bucket ${name} unchanged: ${differences}`,
     )
   }
   return info
 }
 
 const listDifferences = (existing: StreamConfig, wanted: StreamConfig): string[] =>
-  Object.values(SETTINGS)
+  Object.values(CHANGEABLE_SETTINGS)
     .filter(({field}) => wanted[field] !== undefined && wanted[field] !== existing[field])
     .map(({field, title}) => `${title} ${existing[field]}`)
 
@@ -133,10 +142,10 @@ const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
   allow_direct: true,
 })
 
-/** @param values how many keys or objects `0`, `1`, … exist without a gap; 0 if not counted */
-const collectFacts = ({config}: StreamInfo, values: number) => ({
+/** @param nameCount how many names from `0` on exist without a gap */
+const collectFacts = ({config}: StreamInfo, nameCount: number) => ({
   direct: config.allow_direct === true,
-  values,
+  values: nameCount,
 })
 
 /** @throws NotFoundError */
@@ -164,10 +173,11 @@ async function setUpGetting(
   subjectOf: (name: string) => string,
 ): Promise<WorkloadSetup> {
   const info = await findBucket(api, kind, plan.bucket.name)
-  const location = {stream: info.config, leader: info.cluster?.leader}
-  // Only a run without a number of messages, such as the warm-up, must know where the names end.
+  const forResult = {stream: info.config, leader: info.cluster?.leader}
+  // A run that ends by time, such as the warm-up, starts again after the last name. Only such a
+  // run needs the number of names.
   if (plan.messages !== undefined && !plan.warmup) {
-    return {facts: collectFacts(info, 0), ...location}
+    return {facts: collectFacts(info, 0), ...forResult}
   }
 
   const subjects = await listSubjects(api, info, wildcard)
@@ -175,7 +185,7 @@ async function setUpGetting(
 
   // Stop at the first missing name. In a put that ended by time, each client wrote every nth name,
   // and the quicker clients got further, so the last names can have gaps.
-  let values = 0
-  while (present.has(subjectOf(String(values)))) values++
-  return {facts: collectFacts(info, values), ...location}
+  let nameCount = 0
+  while (present.has(subjectOf(String(nameCount)))) nameCount++
+  return {facts: collectFacts(info, nameCount), ...forResult}
 }

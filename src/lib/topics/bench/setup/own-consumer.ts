@@ -1,3 +1,7 @@
+// `js consume` and `js fetch` read with a durable consumer that all clients share. Unless the user
+// names one, the benchmark creates its own. That consumer has an inbox in its metadata, on which
+// the benchmark answers. So another benchmark can tell whether it is in use, or was left behind.
+
 import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import {minInteger, minus, plus} from '#core/base/integers.ts'
@@ -22,26 +26,23 @@ const MIN_ACK_WAIT_MS = 2000
 /** The default of the server. */
 const MIN_ACK_PENDING = 1000
 
-/** The metadata with the inbox of the benchmark, which shows others whether it is still running. */
 const OWNER_INBOX_KEY = 'nats-bench-inbox'
 const MAX_OWNER_WAIT_MS = 500
 
 /**
- * Creates the durable consumer that all clients share. It is created again for each run, and
- * deleted at the end. If another benchmark uses `nats-bench`, the consumer is called
- * `nats-bench-2`, and so on.
+ * Creates the consumer. It is created again for each run, and deleted at the end. If another
+ * benchmark uses `nats-bench`, the consumer is called `nats-bench-2`, and so on.
  *
- * @param atSetup the stream before the first run
+ * @param streamAtSetup the stream before the first run
  */
 export async function setUpOwnConsumer(
   context: SetupContext<'consumer'>,
-  atSetup: StreamInfo,
+  streamAtSetup: StreamInfo,
 ): Promise<WorkloadSetup> {
   const {plan, api, reporter} = context
   const stream = context.plan.stream!.name
   const {connection} = api
   const inbox = createInbox(inboxPrefix(connection))
-  // Other benchmarks send a request to this inbox to find out whether the consumer is in use.
   const subscription = connection.subscribe(inbox, {
     callback(error, request) {
       if (!error) request.respond()
@@ -61,7 +62,7 @@ export async function setUpOwnConsumer(
     async beforeRun() {
       if (!isFirstRun) {
         await removeOwnConsumer(context, stream, name)
-        const start = chooseStartOfLaterRun(atSetup, await streamInfo(api, stream))
+        const start = chooseStartOfLaterRun(streamAtSetup, await streamInfo(api, stream))
         await createOwnConsumer(context, stream, name, {...config, ...start})
       }
       isFirstRun = false
@@ -84,13 +85,16 @@ export async function setUpOwnConsumer(
  * publishers have added since. Work queues and interest streams remove what was processed, so
  * nothing is skipped there.
  */
-function chooseStartOfLaterRun(atSetup: StreamInfo, {config, state}: StreamInfo): ConsumerConfig {
-  const added = minus(state.last_seq, atSetup.state.last_seq)
-  if (added <= 0 || config.retention !== 'limits') return {}
+function chooseStartOfLaterRun(
+  streamAtSetup: StreamInfo,
+  {config, state}: StreamInfo,
+): ConsumerConfig {
+  const addedMessages = minus(state.last_seq, streamAtSetup.state.last_seq)
+  if (addedMessages <= 0 || config.retention !== 'limits') return {}
 
-  // Even if the stream has removed old messages, start no later than with its next message.
-  const oldest = minInteger(state.first_seq, plus(atSetup.state.last_seq, 1))
-  return {deliver_policy: 'by_start_sequence', opt_start_seq: plus(oldest, added)}
+  // The limit keeps the start at or before the next message, if old ones have been removed.
+  const oldest = minInteger(state.first_seq, plus(streamAtSetup.state.last_seq, 1))
+  return {deliver_policy: 'by_start_sequence', opt_start_seq: plus(oldest, addedMessages)}
 }
 
 /** Creates the consumer with the first name that no other benchmark uses, and returns this name. */
@@ -155,8 +159,8 @@ export async function createOwnConsumer(
       throw error
     }
     // Without the field the server uses the limit of the stream or account.
-    const {max_ack_pending: _, ...limited} = config
-    await request(limited)
+    const {max_ack_pending: _, ...withoutMaxAckPending} = config
+    await request(withoutMaxAckPending)
   }
 }
 
@@ -179,7 +183,8 @@ export function createConsumerConfig({
   const {acks = 'explicit', filter = []} = consumer
   // Messages that are lost with a connection must be delivered again before the run counts as idle.
   const redeliverAfter = Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3))
-  // A client takes only what it finishes in half of the ack wait, so one --sleep must fit in there.
+  // A client requests only the messages that it can handle in half of the ack wait. That time must
+  // be enough for one message with its --sleep.
   const ackWait = Math.floor(Math.max(redeliverAfter, 2 * sleep))
   return {
     deliver_policy: 'all',

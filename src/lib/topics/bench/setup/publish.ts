@@ -1,7 +1,6 @@
-// This folder prepares streams, buckets and consumers, once before the clients of a benchmark
-// start. The `setUp…` functions return the facts that the clients need. For --dry-run, functions
-// such as `checkPublishing` look for the same errors without changing anything. This file is for
-// publishing to a stream.
+// Prepares the stream of a benchmark that publishes, once before the clients start. For --dry-run,
+// `checkPublishing` looks for the same errors as `setUpStream`, without changing anything.
+// --create changes an existing stream only if it is meant for benchmarks (`isOwnStream`).
 
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
@@ -40,7 +39,7 @@ const CREATE_HINT = 'create it with --create, or select another one with --strea
 const ATOMIC: Requirement = toRequirement('an atomic batch', 'atomicBatch')
 const FAST: Requirement = toRequirement('a fast batch', 'fastBatch')
 
-const BATCHES = {
+const BATCH_KINDS = {
   atomic: {needs: ATOMIC, field: 'allow_atomic'},
   fast: {needs: FAST, field: 'allow_batched'},
 }
@@ -48,68 +47,71 @@ const BATCHES = {
 /**
  * Finds, creates (--create) or purges (--purge) the stream to publish to.
  *
- * @param batch the kind of batches that the stream has to allow
+ * @param batchKind the kind of batches that the stream has to allow
  * @throws NotFoundError; CliError if the stream does not accept the subject or this way of
  *   publishing
  */
 export async function setUpStream(
   context: SetupContext<'subject' | 'stream'>,
-  batch?: keyof typeof BATCHES,
+  batchKind?: keyof typeof BATCH_KINDS,
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
-  const version = await checkServerVersion(api, plan, batch)
-  const target = await findOrCreate(context, version)
-  const {config, cluster} = target
-  checkAllowsBatches(config, batch)
+  const version = await checkServerVersion(api, plan, batchKind)
+  const info = await findOrCreate(context, version)
+  const {config, cluster} = info
+  checkAllowsBatches(config, batchKind)
 
   if (plan.stream.purge) await purgeStream(api, config.name, {}, announcement)
-  return {facts: {}, stream: config, leader: cluster?.leader, target}
+  return {facts: {}, stream: config, leader: cluster?.leader, target: info}
 }
 
 /** The checks of `setUpStream`, for a dry run. */
-export async function checkPublishing(check: DryRunContext): Promise<void> {
-  const {api, dryRun, defaults, info} = check
-  const plan = check.plan as SettingsWith<'subject' | 'stream'>
+export async function checkPublishing(context: DryRunContext): Promise<void> {
+  const {api, dryRun, defaults, info} = context
+  const plan = context.plan as SettingsWith<'subject' | 'stream'>
   const {name, create} = plan.stream
   // The kinds `js pub atomic` and `js pub fast` are named after their batches.
-  const batch = (['atomic', 'fast'] as const).find((one) => check.plan.kind.endsWith(one))
-  const wanted = newConfig(plan, await checkServerVersion(api, plan, batch), info?.config)
-  if (!info && !create) throw missingStream(api, name)
+  const batchKind = (['atomic', 'fast'] as const).find((one) => context.plan.kind.endsWith(one))
+  const wanted = toWantedConfig(plan, await checkServerVersion(api, plan, batchKind), info?.config)
+  if (!info && !create) throw missingStreamError(api, name)
   if (!info || (create && isOwnStream(info.config))) {
     // The stream of an earlier benchmark is checked like a new one, after its storage is released.
     dryRun.simulateDeleteStream(name)
     await dryRun.simulateCreateStream(await defaults.complete(withOpenFields(wanted, plan)))
-    return checkAllowsBatches(wanted, batch)
+    return checkAllowsBatches(wanted, batchKind)
   }
 
   const {config} = info
   if (create) checkSameStorage(config, wanted)
   await checkSubjectsReachStream(config, plan, probeByTrace(api), api.reporter)
-  checkAllowsBatches(config, batch)
+  checkAllowsBatches(config, batchKind)
 }
 
 /** @returns the version of the server */
 async function checkServerVersion(
   api: JetStreamApi,
   plan: SettingsWith<'stream'>,
-  batch: keyof typeof BATCHES | undefined,
+  batchKind: keyof typeof BATCH_KINDS | undefined,
 ): Promise<string> {
   const version = await jetstreamVersion(api)
   checkFeaturesOfVersion(version, [
-    ...(batch ? [BATCHES[batch].needs] : []),
+    ...(batchKind ? [BATCH_KINDS[batchKind].needs] : []),
     ...(plan.stream.persistAsync ? [toRequirement('--persistasync', 'persistMode')] : []),
   ])
   return version
 }
 
-function checkAllowsBatches(config: StreamConfig, batch: keyof typeof BATCHES | undefined): void {
-  if (!batch || config[BATCHES[batch].field]) return
-  throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
+function checkAllowsBatches(
+  config: StreamConfig,
+  batchKind: keyof typeof BATCH_KINDS | undefined,
+): void {
+  if (!batchKind || config[BATCH_KINDS[batchKind].field]) return
+  throw new CliError(`stream ${config.name} does not allow ${batchKind} batches`, {
     hint: USE_OWN_STREAM,
   })
 }
 
-export const missingStream = (api: JetStreamApi, name: string, hint = CREATE_HINT) =>
+export const missingStreamError = (api: JetStreamApi, name: string, hint = CREATE_HINT) =>
   new NotFoundError(`stream ${name} does not exist`, hint, async () =>
     didYouMean(name, await streamNames(api)),
   )
@@ -121,8 +123,8 @@ async function findOrCreate(
   const {plan, api} = context
   const {name, create} = plan.stream
   const found = await ifFound(streamInfo(api, name))
-  const wanted = newConfig(plan, version, found?.config)
-  if (!found && !create) throw missingStream(api, name)
+  const wanted = toWantedConfig(plan, version, found?.config)
+  if (!found && !create) throw missingStreamError(api, name)
   if (!found) return createAndWait(withOpenFields(wanted, plan), `stream ${name}`, context)
   if (create && isOwnStream(found.config)) return updateOwnStream(found, wanted, context)
 
@@ -131,17 +133,17 @@ async function findOrCreate(
   return found
 }
 
-type NewConfig = StreamConfig & {subjects: string[]}
+type WantedConfig = StreamConfig & {subjects: string[]}
 
 /**
- * The configuration as in the Go client. It allows all ways of publishing, to compare them on the
- * same stream.
+ * The configuration for --create, as in the Go client. It also allows atomic and fast batches, so
+ * that all ways of publishing can be compared on the same stream.
  */
-function newConfig(
+function toWantedConfig(
   plan: SettingsWith<'subject' | 'stream'>,
   version: string,
   existing: StreamConfig | undefined,
-): NewConfig {
+): WantedConfig {
   const {name, storage, replicas, maxBytes, dedupWindow, persistAsync} = plan.stream
   // An update cannot turn asynchronous persistence off. So the stream keeps it, unless another
   // setting makes it necessary to create the stream again.
@@ -170,7 +172,7 @@ function newConfig(
 /** Updates the stream of an earlier benchmark for --create. */
 async function updateOwnStream(
   found: StreamInfo,
-  wanted: NewConfig,
+  wanted: WantedConfig,
   context: SetupContext<'subject' | 'stream'>,
 ): Promise<StreamInfo> {
   const {plan, reporter} = context
@@ -188,8 +190,13 @@ async function updateOwnStream(
   // A stream that is created again keeps only its subjects. An update keeps all other settings too,
   // and must not mark a stream of the user as one that benchmarks may delete.
   const isCreatedAgain = findFixedSetting(plan, before) !== undefined
-  const kept = isCreatedAgain ? {} : {...before, ...wanted, description: before.description}
-  return reconfigure(found, {...wanted, ...kept, subjects: allSubjects}, `stream ${name}`, context)
+  const keptSettings = isCreatedAgain ? {} : {...before, ...wanted, description: before.description}
+  return reconfigure(
+    found,
+    {...wanted, ...keptSettings, subjects: allSubjects},
+    `stream ${name}`,
+    context,
+  )
 }
 
 function checkSameStorage(

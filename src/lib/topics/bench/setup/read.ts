@@ -1,3 +1,7 @@
+// Prepares the benchmarks that read an existing stream, once before the clients start. The `facts`
+// of a set-up go to the clients. OWN_CONSUMER is the default of --consumer, and stands for a
+// consumer that the benchmark creates and deletes.
+
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
@@ -24,7 +28,7 @@ import type {GetFacts} from '../workload/get.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {DryRunContext} from './check-context.ts'
 import {createConsumerConfig, setUpOwnConsumer} from './own-consumer.ts'
-import {missingStream} from './publish.ts'
+import {missingStreamError} from './publish.ts'
 
 /**
  * Finds the stream, checks that the server supports the filters, and purges it with --purge.
@@ -39,7 +43,7 @@ async function findAndPurgeStream({
 }: SetupContext<'stream'>): Promise<StreamInfo> {
   const {name, purge} = plan.stream
   const found = await ifFound(streamInfo(api, name))
-  if (!found) throw missingStream(api, name, suggestFilling(name))
+  if (!found) throw missingStreamError(api, name, suggestFilling(name))
 
   if ((plan.consumer?.filter?.length ?? 0) > 1) {
     await checkFeatures(api, [toRequirement('several filters', 'severalFilters')])
@@ -52,11 +56,11 @@ const suggestFilling = (name: string) =>
   `select another one with --stream, or create and fill it: ${shellLine`nats bench js pub async SUBJECT --create --stream ${name}`}`
 
 /** For a dry run: whether the stream exists, and the consumer exists or can be created. */
-export async function checkReading({api, dryRun, info, ...check}: DryRunContext): Promise<void> {
-  const plan = check.plan as SettingsWith<'stream' | 'consumer'>
+export async function checkReading({api, dryRun, info, ...context}: DryRunContext): Promise<void> {
+  const plan = context.plan as SettingsWith<'stream' | 'consumer'>
   const {name} = plan.stream
-  if (!info) throw missingStream(api, name, suggestFilling(name))
-  const usesDurableConsumer = check.plan.consumer?.name !== undefined
+  if (!info) throw missingStreamError(api, name, suggestFilling(name))
+  const usesDurableConsumer = context.plan.consumer?.name !== undefined
   if (!usesDurableConsumer) return
 
   if (plan.consumer.name === OWN_CONSUMER) {
@@ -86,9 +90,10 @@ export async function setUpReading(context: SetupContext<'stream'>): Promise<Wor
 /** `js get sync`: finds the stream, and which sequences the clients can get. */
 export async function setUpGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
   const info = await findAndPurgeStream(context)
-  return toGetSetup(info, collectFacts(info))
+  return toGetSetup(info, collectGetFacts(info))
 }
 
+/** `available` limits the messages of a run, and `where` is for the error if they are too few. */
 const toGetSetup = (
   {config, cluster}: StreamInfo,
   facts: GetFacts,
@@ -101,7 +106,7 @@ const toGetSetup = (
   where: `${filter ? `on ${filter} ` : ''}in stream ${config.name}`,
 })
 
-function collectFacts({config, state}: StreamInfo): GetFacts {
+function collectGetFacts({config, state}: StreamInfo): GetFacts {
   const first = Number(state.first_seq)
   const last = Number(state.last_seq)
   const messages = Number(state.messages)
@@ -124,14 +129,14 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
   await checkFeatures(api, [toRequirement('a batched direct get', 'batchedGet')])
   const info = await findAndPurgeStream(context)
   const {name} = info.config
-  const facts = collectFacts(info)
+  const facts = collectGetFacts(info)
   if (!facts.direct) {
     throw new CliError(`stream ${name} does not allow direct gets`, {hint: USE_OWN_STREAM})
   }
 
   const [filter = '>'] = plan.consumer?.filter ?? []
   if (filter !== '>') {
-    // The first message on the subject reports how many follow.
+    // The facts must cover only the filter. Its first message reports how many follow.
     const answer = await api.requestRaw(`DIRECT.GET.${name}`, {
       seq: facts.first,
       next_by_subj: filter,
@@ -139,12 +144,12 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
     })
 
     // Only the headers are needed. The result is undefined if no message has the subject.
-    const first = readDirectMessage({
+    const firstMatch = readDirectMessage({
       headers: Buffer.from(headerBlock(answer) ?? []),
       body: Buffer.alloc(0),
     })
-    facts.messages = first ? 1 + first.delivered.pending : 0
-    if (first) facts.first = Number(first.delivered.sequence)
+    facts.messages = firstMatch ? 1 + firstMatch.delivered.pending : 0
+    if (firstMatch) facts.first = Number(firstMatch.delivered.sequence)
   }
 
   return toGetSetup(info, facts, filter)
@@ -162,20 +167,22 @@ export async function setUpConsumer(
   const found = await findAndPurgeStream(context)
   const {config: stream, cluster} = found
   const {api, plan} = context
-  const serverOffset = await measureServerOffset(api, stream.name)
-  const setup =
+  const serverOffset = await measureLeaderClockOffset(api, stream.name)
+  const consumerSetup =
     plan.consumer.name === OWN_CONSUMER
       ? await setUpOwnConsumer(context, found)
       : {facts: {consumer: await findConsumer(context)}}
 
   const readBacklog = async () => {
     // Without acknowledgements, the server does not know what slow workers still have to do.
-    if (plan.sleep && setup.facts.consumer!.ack_policy === 'none') return undefined
-    const info = await ifSuccessful(consumerInfo(api, stream.name, setup.facts.consumer!.name!))
+    if (plan.sleep && consumerSetup.facts.consumer!.ack_policy === 'none') return undefined
+    const info = await ifSuccessful(
+      consumerInfo(api, stream.name, consumerSetup.facts.consumer!.name!),
+    )
     return info && Number(info.num_pending ?? 0) + Number(info.num_ack_pending ?? 0)
   }
-  const facts = {...setup.facts, serverOffset}
-  return {...setup, facts, readBacklog, stream, leader: cluster?.leader}
+  const facts = {...consumerSetup.facts, serverOffset}
+  return {...consumerSetup, facts, readBacklog, stream, leader: cluster?.leader}
 }
 
 /**
@@ -184,14 +191,14 @@ export async function setUpConsumer(
  *
  * @returns undefined if the server does not report its time
  */
-async function measureServerOffset(api: JetStreamApi, stream: string) {
+async function measureLeaderClockOffset(api: JetStreamApi, stream: string) {
   let best = {roundTrip: Infinity, offset: 0}
   for (let round = 0; round < 3; round++) {
     const sent = clock()
-    const {ts = ''} = await streamInfo(api, stream)
+    const {ts: timestamp = ''} = await streamInfo(api, stream)
     const roundTrip = clock() - sent
     // In milliseconds, with the microseconds as a fraction.
-    const serverTime = parseExactTime(ts)
+    const serverTime = parseExactTime(timestamp)
     if (serverTime === undefined) return undefined
     if (roundTrip < best.roundTrip) best = {roundTrip, offset: serverTime - sent - roundTrip / 2}
   }

@@ -1,6 +1,9 @@
-// Acknowledgements collect in a buffer, as operations `PUB <ack subject> 4` with the body `+ACK`.
-// To get a confirmation, `send` inserts a reply subject into the last one, before the `4`.
-// Everything in the buffer then becomes a batch, which is kept until its confirmation arrives.
+// Acknowledges the messages of a consumer in bulk (ADR-15), with one write for many. The server
+// confirms an acknowledgement that has a reply subject, which implies all earlier ones.
+// Acknowledgements collect in a buffer, each as the operation `PUB <ack subject> 4` with the body
+// `+ACK`. To get a confirmation, a reply subject is inserted into the last one, before the `4`.
+// The content of the buffer then becomes a batch, which is kept and repeated until it is confirmed.
+// Repeated acknowledgements are harmless.
 
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
@@ -8,18 +11,18 @@ import {clock} from '../measure/clock.ts'
 import type {BenchClient} from './client.ts'
 
 const PUB = Buffer.from('PUB ')
-const ACK = ' 4\r\n+ACK\r\n'
-/** Follows the reply subject of an acknowledgement that asks for no confirmation. */
-const TAIL = Buffer.from(ACK)
+/** What follows the subjects of an operation: the length of the body, and the body. */
+const ACK_END = ' 4\r\n+ACK\r\n'
+const ACK_END_BYTES = Buffer.from(ACK_END)
 /** `sendMostlyUnconfirmed` asks for a confirmation after this many messages, or this time. */
 const MAX_UNCONFIRMED = {messages: 50, ms: 100}
 /** After this time without confirmation, acknowledgements are sent again. */
-const LATE_MS = 1000
+const RESEND_AFTER_MS = 1000
 /** Maximum length of a reply subject, and of the rest of an operation. */
-const MAX_OPERATION = 4096 + 64
+const MAX_OPERATION_BYTES = 4096 + 64
 
 /** Acknowledgements with one confirmation. */
-type Batch = {operations: Buffer; sequences: number[]; bytes: number; sent: number}
+type Batch = {operations: Buffer; sequences: number[]; messageBytes: number; sentAt: number}
 
 type AcksOptions = {
   /** Whether the last acknowledgement covers all messages (ack policy `all`). */
@@ -27,29 +30,26 @@ type AcksOptions = {
   onConfirmed(messages: number, bytes: number): void
 }
 
-/**
- * Acknowledges messages in bulk (ADR-15): one write for all messages of a chunk. The server
- * confirms the last acknowledgement, which implies the others. Unconfirmed ones are sent again;
- * repeated acknowledgements are harmless.
- */
 export class Acks {
   private readonly client: BenchClient
   private readonly options: AcksOptions
   private readonly inbox: string
   private buffer = Buffer.allocUnsafeSlow(64 * 1024)
-  /** Offsets in the buffer: the end of its operations, and of those that are sent already. */
+  /** The end of the operations in the buffer. */
   private bufferEnd = 0
+  /** The end of those that `sendMostlyUnconfirmed` has sent already; at most `bufferEnd`. */
   private sentEnd = 0
-  /** When a confirmation was last asked for. */
-  private askedAt = 0
-  /** The end of the subject of the last operation, where `send` inserts the reply subject. */
+  /** The end of the subject of the last operation, where a reply subject can be inserted. */
   private lastSubjectEnd = 0
   /** The messages that the buffer acknowledges: their stream sequences, and their total size. */
   private sequences: number[] = []
   private messageBytes = 0
+
   private lastBatchNumber = 0
+  private confirmationAskedAt = 0
   /** By the number at the end of their reply subjects. */
   private readonly awaitingConfirmation = new Map<number, Batch>()
+  /** The calls of `confirmAll` that wait until no batch is left. */
   private readonly waiters: (() => void)[] = []
 
   constructor(client: BenchClient, options: AcksOptions) {
@@ -68,7 +68,7 @@ export class Acks {
   ): void {
     // The new acknowledgement makes the earlier ones unnecessary.
     if (this.options.coversAll) this.bufferEnd = this.sentEnd = 0
-    if (this.bufferEnd + MAX_OPERATION > this.buffer.length) {
+    if (this.bufferEnd + MAX_OPERATION_BYTES > this.buffer.length) {
       this.buffer = Buffer.concat([this.buffer], 2 * this.buffer.length)
     }
 
@@ -77,22 +77,22 @@ export class Acks {
     for (let i = 0; i < PUB.length; i++) buffer[at++] = PUB[i]!
     for (let i = replyStart; i < replyEnd; i++) buffer[at++] = chunk[i]!
     this.lastSubjectEnd = at
-    for (let i = 0; i < TAIL.length; i++) buffer[at++] = TAIL[i]!
+    for (let i = 0; i < ACK_END_BYTES.length; i++) buffer[at++] = ACK_END_BYTES[i]!
     this.bufferEnd = at
     this.sequences.push(sequence)
     this.messageBytes += messageBytes
   }
 
   /**
-   * Like `send`, but rarely asks for a confirmation, which costs the server another write. What it
-   * sends without one stays in the buffer, and becomes part of the next batch.
+   * Sends the new acknowledgements, but rarely asks for a confirmation, which costs the server
+   * another write. What it sends without one stays in the buffer, and is part of the next batch.
    */
   sendMostlyUnconfirmed(): void {
     const {buffer, sentEnd, bufferEnd, sequences} = this
     if (sentEnd === bufferEnd) return
 
     const {messages, ms} = MAX_UNCONFIRMED
-    if (sequences.length >= messages || clock() - this.askedAt > ms) {
+    if (sequences.length >= messages || clock() - this.confirmationAskedAt > ms) {
       this.send()
     } else {
       // A copy, because the buffer can be overwritten before the socket has taken these bytes.
@@ -102,18 +102,23 @@ export class Acks {
   }
 
   /**
-   * Sends the new acknowledgements, and asks for a confirmation. If all were sent already, it
-   * repeats them, because the request for a confirmation must be part of one.
+   * Sends the new acknowledgements, and asks for a confirmation. If none is new, it repeats the
+   * buffer, because only an acknowledgement can carry the reply subject.
    */
   send(): void {
-    const {sequences, messageBytes: bytes, client, inbox} = this
+    const {sequences, messageBytes, client, inbox} = this
     if (sequences.length === 0) return
 
     const number = ++this.lastBatchNumber
-    const tailWithInbox = Buffer.from(` ${inbox}.${number}${ACK}`)
+    const tailWithInbox = Buffer.from(` ${inbox}.${number}${ACK_END}`)
     const operations = Buffer.concat([this.buffer.subarray(0, this.lastSubjectEnd), tailWithInbox])
-    this.askedAt = clock()
-    this.awaitingConfirmation.set(number, {operations, sequences, bytes, sent: this.askedAt})
+    this.confirmationAskedAt = clock()
+    this.awaitingConfirmation.set(number, {
+      operations,
+      sequences,
+      messageBytes,
+      sentAt: this.confirmationAskedAt,
+    })
     client.send(this.sentEnd < this.bufferEnd ? operations.subarray(this.sentEnd) : operations)
     this.bufferEnd = this.sentEnd = 0
     this.messageBytes = 0
@@ -121,13 +126,14 @@ export class Acks {
   }
 
   /**
-   * Whether a message is acknowledged without confirmation, so that the server may deliver it
-   * again.
+   * Whether the acknowledgement of a message is in the buffer or in an unconfirmed batch. The
+   * server may then still deliver the message again.
    */
   isUnconfirmed(sequence: number): boolean {
-    const open = [...this.awaitingConfirmation.values()]
+    const batches = [...this.awaitingConfirmation.values()]
     return (
-      this.sequences.includes(sequence) || open.some(({sequences}) => sequences.includes(sequence))
+      this.sequences.includes(sequence) ||
+      batches.some(({sequences}) => sequences.includes(sequence))
     )
   }
 
@@ -138,11 +144,16 @@ export class Acks {
   resend(hasReconnected: boolean): void {
     const now = clock()
     for (const batch of this.awaitingConfirmation.values()) {
-      if (!hasReconnected && !isOverdue(this.client.connection, now - batch.sent, LATE_MS)) continue
-      batch.sent = now
+      if (
+        !hasReconnected &&
+        !isOverdue(this.client.connection, now - batch.sentAt, RESEND_AFTER_MS)
+      ) {
+        continue
+      }
+      batch.sentAt = now
       this.client.send(batch.operations)
     }
-    if (hasReconnected || now - this.askedAt > LATE_MS) this.send()
+    if (hasReconnected || now - this.confirmationAskedAt > RESEND_AFTER_MS) this.send()
   }
 
   get areConfirmed(): boolean {
@@ -159,10 +170,10 @@ export class Acks {
   /** Stops waiting for confirmations, at the end of a run. */
   reset(): void {
     this.awaitingConfirmation.clear()
-    this.wake()
+    this.resolveWaiters()
   }
 
-  private wake(): void {
+  private resolveWaiters(): void {
     for (const resolve of this.waiters.splice(0)) resolve()
   }
 
@@ -178,7 +189,7 @@ export class Acks {
     if (!batch) return
 
     this.awaitingConfirmation.delete(number)
-    this.options.onConfirmed(batch.sequences.length, batch.bytes)
-    if (this.areConfirmed) this.wake()
+    this.options.onConfirmed(batch.sequences.length, batch.messageBytes)
+    if (this.areConfirmed) this.resolveWaiters()
   }
 }

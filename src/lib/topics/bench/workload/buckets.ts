@@ -1,3 +1,8 @@
+// The clients of `bench kv` and `bench object`. Keys and objects are named with numbers. A client
+// has a range of message numbers, `share.count` from `share.first`, and `createKeyChooser` turns
+// these into names. A key needs only one message, so keys use the fast `Exchange`. Objects use the
+// code of `nats object`.
+
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import {decodeHeaders} from '#core/message/headers.ts'
@@ -19,31 +24,26 @@ import {varyBody, writeRandom} from './random-bytes.ts'
 import type {Layout} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
-/**
- * Returns the function that selects the key or object for a message number: `0`, `1` and so on.
- *
- * @param keyCount how many exist; a run without a number of messages starts again after the last
- *   one
- */
+/** @param keyCount how many exist; a run that ends by time starts again after the last one */
 function createKeyChooser(
   {plan, client, member}: WorkloadOptions<'bucket'>,
   keyCount = Infinity,
-): (index: number) => number {
-  const {randomize} = plan.bucket
-  if (randomize) return (index) => randomBelow(randomize, index)
-  return (index) => {
+): (messageNumber: number) => number {
+  const {randomize: randomKeyCount} = plan.bucket
+  if (randomKeyCount) return (messageNumber) => randomBelow(randomKeyCount, messageNumber)
+  return (messageNumber) => {
     const {first, count} = client.currentRun.share
     // Without a number of messages the clients take turns: of 3 clients, the first has 0, 3, 6, …
     return count < Infinity
-      ? index
-      : ((index - first) * plan.clients + member.client) % Math.max(1, keyCount)
+      ? messageNumber
+      : ((messageNumber - first) * plan.clients + member.client) % Math.max(1, keyCount)
   }
 }
 
 type KeyMessages = {
-  create(key: string): FrameMessage
+  createMessage(key: string): FrameMessage
   /** Whether the key is at the end of a JSON body, not of the subject. */
-  isInBody?: boolean
+  isKeyInBody?: boolean
   /** Returns the bytes to count for an answer, `again` to retry, or an error. */
   judge: Dialogue['judge']
 }
@@ -54,30 +54,31 @@ type KeyMessages = {
  */
 function createKeyWorkload(
   {plan, client}: WorkloadOptions,
-  keyOf: (index: number) => number,
+  keyOf: (messageNumber: number) => number,
   messages: KeyMessages,
 ): Workload {
-  const {create, isInBody, judge} = messages
+  const {createMessage, isKeyInBody, judge} = messages
   const exchange = new Exchange(client, plan, {window: 1, isAnsweredOnce: true})
-  /** By the number of digits of the key. */
-  const makeByDigits: Dialogue['make'][] = []
+  const encodersByKeyLength: Dialogue['make'][] = []
+  /** `make` sets it, and the encoder that `make` then calls reads it. */
   let currentKey = 0
 
-  const prepareMessages = (digits: number) => {
-    const message = create('0'.repeat(digits))
-    const vary = ({body, subjectEnd}: Layout) => {
-      const end = isInBody ? body + message.data.length - '"}'.length : subjectEnd
-      return (block: Buffer, at: number) => writeDigits(block, at + end, digits, currentKey)
+  const createEncoder = (digits: number) => {
+    const message = createMessage('0'.repeat(digits))
+    const createKeyWriter = ({body, subjectEnd}: Layout) => {
+      const keyEnd = isKeyInBody ? body + message.data.length - '"}'.length : subjectEnd
+      return (block: Buffer, messageStart: number) =>
+        writeDigits(block, messageStart + keyEnd, digits, currentKey)
     }
-    const random = plan.randomPayload ? [varyBody(message.data.length)] : []
-    return exchange.prepareMessages({message, vary: [vary, ...random]}).make
+    const bodyWriters = plan.randomPayload ? [varyBody(message.data.length)] : []
+    return exchange.prepareMessages({message, vary: [createKeyWriter, ...bodyWriters]}).make
   }
 
-  const make: Dialogue['make'] = (index, count) => {
-    currentKey = keyOf(index)
+  const make: Dialogue['make'] = (messageNumber, count) => {
+    currentKey = keyOf(messageNumber)
     const digits = String(currentKey).length
-    makeByDigits[digits] ??= prepareMessages(digits)
-    return makeByDigits[digits](index, count)
+    encodersByKeyLength[digits] ??= createEncoder(digits)
+    return encodersByKeyLength[digits](messageNumber, count)
   }
 
   return {work: (run) => exchange.run(run, {make, judge, bytes: plan.size})}
@@ -91,7 +92,7 @@ export function putKeys(options: WorkloadOptions<'bucket'>): Workload {
   // Buckets of other domains and accounts are reached through the API prefix (ADR-8, ADR-19).
   const subject = `${isForeign ? `${prefix}.` : ''}$KV.${plan.bucket.name}.`
   return createKeyWorkload(options, createKeyChooser(options), {
-    create: (key) => ({subject: subject + key, data: body}),
+    createMessage: (key) => ({subject: subject + key, data: body}),
     judge: (frame) => judgeAck(frame, body.length),
   })
 }
@@ -100,12 +101,12 @@ export function putKeys(options: WorkloadOptions<'bucket'>): Workload {
 export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
   const {plan, client, facts} = options
   const {prefix} = client.api
-  const {direct, values} = facts
+  const {direct, values: keyCount} = facts
   const {name} = plan.bucket
 
-  return createKeyWorkload(options, createKeyChooser(options, values), {
-    isInBody: !direct,
-    create(key) {
+  return createKeyWorkload(options, createKeyChooser(options, keyCount), {
+    isKeyInBody: !direct,
+    createMessage(key) {
       const subject = `$KV.${name}.${key}`
       return direct
         ? {subject: `${prefix}.DIRECT.GET.KV_${name}.${subject}`, data: Buffer.alloc(0)}
@@ -132,12 +133,12 @@ export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
   })
 }
 
-/** Whether a value is a delete marker (ADR-8, ADR-48), which only its own headers can show. */
+/** Whether a value is a delete marker (ADR-8, ADR-48), by the headers that it was stored with. */
 function isDeleted(frame: Frame, {message, bytes}: Exclude<GetReply, {status: number}>): boolean {
   const encodedHeaders = message?.hdrs
-  // For a direct get, `bytes` is the body and the message's own headers.
-  const hasOwnHeaders = message ? Boolean(encodedHeaders) : bytes !== frame.end - frame.start
-  if (!hasOwnHeaders) return false
+  // A direct get has no `message`. Its `bytes` exceed the body if there are stored headers.
+  const hasStoredHeaders = message ? Boolean(encodedHeaders) : bytes !== frame.end - frame.start
+  if (!hasStoredHeaders) return false
   const headers = decodeHeaders(
     encodedHeaders ? Buffer.from(encodedHeaders, 'base64') : frame.headers,
   )
@@ -200,7 +201,7 @@ export function getObjects(options: WorkloadOptions<'bucket'>): Workload {
  */
 function createObjectWorkload(
   {client}: WorkloadOptions,
-  keyOf: (index: number) => number,
+  keyOf: (messageNumber: number) => number,
   transfer: (run: ClientRun, name: string) => Promise<number>,
 ): Workload {
   /** Tries again after a reconnect, because responses were lost with the connection. */
@@ -221,11 +222,11 @@ function createObjectWorkload(
     async work(run) {
       const {share, tally} = run
       for (let i = 0; i < share.count && !run.isOver; i++) {
-        const since = clock()
+        const startedAt = clock()
         tally.sent++
         try {
           const bytes = await transferWithRetries(run, String(keyOf(share.first + i)))
-          tally.latencies.record(clock() - since)
+          tally.latencies.record(clock() - startedAt)
           tally.addMessages(1, bytes)
         } catch (error) {
           if (run.cancelled.aborted) break

@@ -1,3 +1,6 @@
+// A BenchClient is one connection of a benchmark, which lasts for all runs. For each run it gets a
+// new ClientRun, with its part of the messages, its counters, and the signals that end the run.
+
 import {deferred, type NatsConnection, nuid, type Subscription} from '@nats-io/nats-core'
 import {deferredRejection} from '#core/base/errors.ts'
 import {after} from '#core/base/timer.ts'
@@ -20,22 +23,25 @@ import {orderForClient} from '../plan/servers.ts'
  * benchmark soon.
  */
 const CLOSE_MS = 200
-/** How long an interrupted run waits for unfinished work. */
+/** How long a cancelled run waits for unfinished work. */
 const ABANDON_AFTER_MS = 300
 /** With a rate, the last message is due when the time is up. It may be sent this much later. */
-const LAST_MESSAGE_MS = 100
+const LAST_MESSAGE_GRACE_MS = 100
 
 /**
- * One run of one client. When its time is up or it is interrupted, it is over (`isOver`, `signal`):
- * the client sends nothing new, but still waits for answers. After an interrupt (`cancelled`), that
- * wait is short, and then the run `isAbandoned`. In any case, `finish` is called at the end.
+ * One run of one client. It can end in these stages, and `finish` is called in any case:
+ * - over (`isOver`, `signal`): the time is up, or the run is cancelled. The client sends nothing
+ *   new, but still waits for answers.
+ * - abandoned (`isAbandoned`): shortly after the run is cancelled, the client stops waiting too.
  */
 export class ClientRun {
+  /** Counts the messages, errors and latencies of this client. */
   readonly tally: Tally
+  /** The messages that this client sends or receives, and their rate. */
   readonly share: Share
   /** The number of the run, from 0; the warm-up is -1. */
   readonly number: number
-  /** Aborted when the run is interrupted: by the user, by an error, or because nothing happens. */
+  /** Aborted when the run is cancelled: by the user, by an error, or because nothing happens. */
   readonly cancelled: AbortSignal
   /** Resolves to the number of messages that each publisher sent, when all are done. */
   readonly published: Promise<Map<number, number>>
@@ -46,16 +52,17 @@ export class ClientRun {
   /** Times of `clock()`, set by `begin`. Without a duration, `endsAt` stays Infinity. */
   startsAt = Infinity
   endsAt = Infinity
-  /** The number of clients in the benchmark. */
+  /** The value of --clients; set by `begin`. */
   clients = 1
   /** With a rate: the bytes per millisecond that this client has to send or receive. */
   scheduledBandwidth = 0
   /** A client that receives resolves this when it expects no more messages. */
   readonly allReceived = deferred<void>()
-  private readonly endController = new AbortController()
+  private readonly overController = new AbortController()
   private cancelledAt = Infinity
-  private cancelTimer = () => {}
-  private dueAtEnd: number | undefined
+  private clearDurationTimer = () => {}
+  /** `dueMessages` at the time when the run was over or finished. */
+  private dueWhenOver: number | undefined
 
   constructor(options: Pick<ClientRun, 'tally' | 'share' | 'number' | 'cancelled' | 'published'>) {
     this.tally = options.tally
@@ -68,7 +75,7 @@ export class ClientRun {
     })
     this.cancelled.addEventListener('abort', () => {
       this.cancelledAt = clock()
-      this.endController.abort()
+      this.overController.abort()
     })
   }
 
@@ -79,10 +86,12 @@ export class ClientRun {
     if (share.rate) this.pace = new Pace(start, share.rate, share.phase ?? 1, signal)
     // A message that arrived before the run may have started the measured time already.
     tally.started ||= start
-    signal.addEventListener('abort', () => this.freezeDue(), {once: true})
+    signal.addEventListener('abort', () => this.freezeDueMessages(), {once: true})
     if (duration !== undefined) {
-      this.endsAt = start + duration + (share.rate ? LAST_MESSAGE_MS : 0)
-      this.cancelTimer = after(Math.max(0, this.endsAt - clock()), () => this.endController.abort())
+      this.endsAt = start + duration + (share.rate ? LAST_MESSAGE_GRACE_MS : 0)
+      this.clearDurationTimer = after(Math.max(0, this.endsAt - clock()), () =>
+        this.overController.abort(),
+      )
     }
   }
 
@@ -91,7 +100,7 @@ export class ClientRun {
    * blocked. Without a rate, that is its whole share, or none if the run has a duration or no end.
    */
   get dueMessages(): number {
-    if (this.dueAtEnd !== undefined) return this.dueAtEnd
+    if (this.dueWhenOver !== undefined) return this.dueWhenOver
 
     const {count} = this.share
     if (this.pace) return Math.min(count, this.pace.countDue())
@@ -100,23 +109,23 @@ export class ClientRun {
   }
 
   /** No more messages become due while the client waits for its last answers. */
-  private freezeDue(): void {
-    this.dueAtEnd = this.dueMessages
+  private freezeDueMessages(): void {
+    this.dueWhenOver = this.dueMessages
   }
 
-  /** Aborted when the run is interrupted or its time is up. */
+  /** Aborted when the run is cancelled or its time is up. */
   get signal(): AbortSignal {
-    return this.endController.signal
+    return this.overController.signal
   }
 
-  /** Whether the run was interrupted so long ago that unfinished work is abandoned. */
+  /** Whether the run was cancelled so long ago that unfinished work is abandoned. */
   get isAbandoned(): boolean {
     return clock() - this.cancelledAt > ABANDON_AFTER_MS
   }
 
   /**
    * Waits for `work`, whether it succeeds or not, also when the time is up: the slowest answers
-   * belong to the result. The engine interrupts a run in which nothing happens any more.
+   * belong to the result. The engine cancels a run in which nothing happens any more.
    */
   waitUnlessAbandoned(work: Promise<unknown>): Promise<void> {
     const {cancelled: signal} = this
@@ -144,8 +153,8 @@ export class ClientRun {
    * @param wasHeldUp whether the time since the last message counts, as after a lost connection
    */
   finish(wasHeldUp: boolean): Unsent | undefined {
-    this.cancelTimer()
-    this.freezeDue()
+    this.clearDurationTimer()
+    this.freezeDueMessages()
     const {tally, pace, dueMessages} = this
     tally.endMeasuredTime(wasHeldUp)
     if (!pace || dueMessages <= tally.sent) return undefined
@@ -205,8 +214,12 @@ export class BenchClient {
     })
   }
 
-  /** @param number of the client, from 0, which selects its server */
-  static async open(settings: Settings, reporter: Reporter, number = 0): Promise<BenchClient> {
+  /** @param clientNumber of the client, from 0, which selects its server */
+  static async open(
+    settings: Settings,
+    reporter: Reporter,
+    clientNumber = 0,
+  ): Promise<BenchClient> {
     const failure = deferredRejection()
     let client: BenchClient | undefined
     const refused = (error: Error) => {
@@ -214,7 +227,7 @@ export class BenchClient {
       failure.fail(error)
     }
 
-    const servers = orderForClient(settings.server.value, number)
+    const servers = orderForClient(settings.server.value, clientNumber)
     const connection = await openConnection(
       settings,
       {reporter, lost: failure.fail, refused},
@@ -239,12 +252,14 @@ export class BenchClient {
 
   /**
    * Resolves when `run.allReceived` is resolved, or the run is over. If the time is up, it also
-   * waits for one more message or a PONG. The measured time ends with the last message. So the time
-   * in which a server was hanging counts, and the time in which it had nothing to deliver does not.
+   * waits for one more message or a PONG, because the measured time ends with the last message. A
+   * server that was hanging delivers one when it continues, so its pause counts. A server that had
+   * nothing to deliver sends only the PONG, so its pause does not count.
    */
   async waitForEndOfReceiving(run: ClientRun): Promise<void> {
     await Promise.race([run.allReceived, whenAborted(run.signal)])
     if (!run.isOver || run.cancelled.aborted || !this.isConnected) return
+    // The next message ends the wait.
     run.tally.onMessages = run.allReceived.resolve
     // A server that continues may answer the first PING before it delivers again.
     const answered = this.connection.flush().then(() => this.connection.flush())

@@ -1,8 +1,9 @@
-// Each planned message is in the `pool` of all clients, expected by an `inbox`, `delayed`, or
-// handled. If it needs an acknowledgement, it is then in `acks` until the server confirms that.
-// Only `requestMore` takes from the pool. A duplicate, and the rest of a request that has ended or
-// is lost, go back to it. So the clients together receive the planned number, even if the server
-// distributes the messages unevenly.
+// The clients of `js consume` and `js fetch`, which pull from one durable consumer. The server
+// decides which client gets a message, so the clients share a `pool`: the number of messages that
+// the run still needs. A client takes from that number what it requests. It gives back what a
+// request did not deliver, and one for each duplicate.
+// A requested message is `expected` by the `inbox`. With --sleep or --doubleack, it waits in the
+// `queue` after it has arrived. Its acknowledgement is then in `acks` until the server confirms it.
 
 import {NotFoundError} from '#core/base/errors.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
@@ -25,12 +26,12 @@ import {
 const RETRY_MS = 250
 /** With smaller batches, early requests cost more reads and writes than they save time. */
 const MIN_EARLY_BATCH = 200
-/** The part that each confirmation has in their average time. */
+/** The weight of the newest time in the moving average `averageConfirmationMs`. */
 const CONFIRMATION_WEIGHT = 1 / 8
 
 type PullerOptions = WorkloadOptions<'stream' | 'consumer' | 'batch'>
 /** A message that waits for its turn. `storedAt` is when the stream stored it, by `clock()`. */
-type Delayed = {
+type QueuedMessage = {
   reply: Buffer
   sequence: number
   bytes: number
@@ -41,19 +42,19 @@ type Delayed = {
 /** Everything in which `js consume` and `js fetch` differ. */
 type PullMode = {
   /** More messages are requested when at most this part of a batch is expected or waiting. */
-  refillAt: number
-  /** Whether to request in the middle of a chunk, and before the acknowledgements. */
+  refillAtFraction: number
+  /** Whether to request in the middle of a read of the socket, and before the acknowledgements. */
   requestsEarly: boolean
   /** Measures the latency of whole fetches. */
   fetchTimer?: FetchTimer
-  /** By how much (ms) the server's clock is ahead. If set, each message has a latency. */
+  /** How far (ms) the server's clock is ahead. Without it, single messages get no latency. */
   serverOffset?: number
 }
 
 /** `bench js consume`: requests more messages when half of --batch has arrived. */
 export function consumeMessages(options: PullerOptions): Workload {
   return new Puller(options, {
-    refillAt: 1 / 2,
+    refillAtFraction: 1 / 2,
     requestsEarly: options.plan.batch >= MIN_EARLY_BATCH,
     serverOffset: options.facts.serverOffset,
   })
@@ -62,7 +63,7 @@ export function consumeMessages(options: PullerOptions): Workload {
 /** `bench js fetch`: requests more messages when all have arrived. */
 export function fetchMessages(options: PullerOptions): Workload {
   return new Puller(options, {
-    refillAt: 0,
+    refillAtFraction: 0,
     requestsEarly: false,
     fetchTimer: new FetchTimer(),
   })
@@ -99,16 +100,18 @@ class Puller implements Workload, Receiver<void> {
   private readonly options: PullerOptions
   private readonly mode: PullMode
   private readonly acknowledges: boolean
-  private readonly confirmsEach: boolean
+  /** --doubleack: the next message is handled only after the last acknowledgement is confirmed. */
+  private readonly awaitsEachConfirmation: boolean
+  /** The metadata of the last message, which `read` overwrites for each message. */
   private readonly delivery = new Delivery()
   private readonly inbox: PullInbox
   private readonly acks: Acks
   /** With --sleep or --doubleack, messages wait here until it is their turn. */
-  private readonly delayed: DelayedQueue<Delayed> | undefined
+  private readonly queue: DelayedQueue<QueuedMessage> | undefined
   /** With --doubleack: the average wait (ms) for a confirmation, once there was one. */
-  private confirmationTime: number | undefined
-  /** When the current read of the socket arrived; 0 if it had no response for this client yet. */
-  private chunkTime = 0
+  private averageConfirmationMs: number | undefined
+  /** When the current read of the socket had its first response. `chunk` sets it back to 0. */
+  private readArrivedAt = 0
 
   constructor(options: PullerOptions, mode: PullMode) {
     const {plan, client} = options
@@ -117,7 +120,7 @@ class Puller implements Workload, Receiver<void> {
     this.inbox = new PullInbox(options, this)
     this.mode = mode
     this.acknowledges = acks !== 'none'
-    this.confirmsEach = doubleAck && this.acknowledges
+    this.awaitsEachConfirmation = doubleAck && this.acknowledges
 
     this.acks = new Acks(client, {
       coversAll: acks === 'all',
@@ -126,9 +129,9 @@ class Puller implements Workload, Receiver<void> {
       onConfirmed: (messages, bytes) =>
         client.run?.tally.addMessages(doubleAck ? messages : 0, doubleAck ? bytes : 0),
     })
-    this.delayed =
-      plan.sleep || this.confirmsEach
-        ? new DelayedQueue(plan.sleep ?? 0, (message) => this.handleDelayed(message))
+    this.queue =
+      plan.sleep || this.awaitsEachConfirmation
+        ? new DelayedQueue(plan.sleep ?? 0, (message) => this.handleQueued(message))
         : undefined
   }
 
@@ -144,8 +147,8 @@ class Puller implements Workload, Receiver<void> {
   private async pull(run: ClientRun): Promise<void> {
     this.requestMore()
     await this.options.client.waitForEndOfReceiving(run)
-    for (const {reply, deliveries} of this.delayed?.items.splice(0) ?? []) {
-      this.reject(reply.toString(), deliveries)
+    for (const {reply, deliveries} of this.queue?.items.splice(0) ?? []) {
+      this.sendNak(reply.toString(), deliveries)
     }
     await run.waitUnlessAbandoned(this.inbox.close())
     this.mode.fetchTimer?.end(run, run.tally.ended)
@@ -154,45 +157,48 @@ class Puller implements Workload, Receiver<void> {
 
   /** Requests messages from the pool if the client has few left. Ends its run if none remain. */
   private requestMore(): void {
-    const {inbox, options, delayed, mode} = this
+    const {inbox, options, queue, mode} = this
     const {client, plan, pool} = options
     const {run} = client
     if (!run || run.isOver || !inbox.canAsk) return
 
-    const limit = this.limitBatch()
-    const confirming = this.confirmsEach && !this.acks.areConfirmed ? 1 : 0
-    const unfinished = inbox.expected + (delayed?.items.length ?? 0) + confirming
-    if (unfinished > limit * mode.refillAt) return
-    // A slow worker, whose batch is limited, has only one request at a time. The server serves
-    // requests in turn, so with two it would get twice its share.
-    if (limit < plan.batch && inbox.expected > 0) return
+    const maxHeld = this.countMaxHeld()
+    const awaitingConfirmation = this.awaitsEachConfirmation && !this.acks.areConfirmed ? 1 : 0
+    const held = inbox.expected + (queue?.items.length ?? 0) + awaitingConfirmation
+    if (held > maxHeld * mode.refillAtFraction) return
+    // A client that is too slow for --batch has only one request at a time. The server serves
+    // requests in turn, so with two it would get twice as many messages as the others.
+    if (maxHeld < plan.batch && inbox.expected > 0) return
 
-    const wanted = pool.take(limit - unfinished, plan.clients)
-    if (wanted === 0) {
-      if (unfinished === 0) run.allReceived.resolve()
+    const taken = pool.take(maxHeld - held, plan.clients)
+    if (taken === 0) {
+      if (held === 0) run.allReceived.resolve()
       return
     }
 
     mode.fetchTimer?.begin()
-    const asked = inbox.ask(wanted)
-    pool.giveBack(wanted - asked)
+    const asked = inbox.ask(taken)
+    pool.giveBack(taken - asked)
   }
 
-  /** A client holds no more messages than it finishes in half of the ack wait, and in the run. */
-  private limitBatch(): number {
+  /**
+   * How many messages the client may have requested and not yet finished. That is --batch, or fewer
+   * if it cannot finish them in half of the ack wait, and before the run ends.
+   */
+  private countMaxHeld(): number {
     const {plan, facts, client} = this.options
     const ackWait = Number(facts.consumer?.ack_wait ?? 0) / NS_PER_MS
-    if (!this.delayed || ackWait === 0) return plan.batch
-    if (this.confirmsEach && this.confirmationTime === undefined) return 1
+    if (!this.queue || ackWait === 0) return plan.batch
+    if (this.awaitsEachConfirmation && this.averageConfirmationMs === undefined) return 1
 
-    const perMessage = (plan.sleep ?? 0) + (this.confirmationTime ?? 0)
-    const time = Math.min(ackWait / 2, client.currentRun.endsAt - clock())
-    return Math.max(1, Math.min(plan.batch, Math.floor(time / perMessage)))
+    const msPerMessage = (plan.sleep ?? 0) + (this.averageConfirmationMs ?? 0)
+    const availableMs = Math.min(ackWait / 2, client.currentRun.endsAt - clock())
+    return Math.max(1, Math.min(plan.batch, Math.floor(availableMs / msPerMessage)))
   }
 
   /** Called for each message or status that answers a pull request. */
   message(frame: Frame): void {
-    const {delivery, delayed, inbox, mode} = this
+    const {delivery, queue, inbox, mode} = this
     const {run} = this.options.client
 
     if (!delivery.read(frame)) {
@@ -200,43 +206,44 @@ class Puller implements Workload, Receiver<void> {
       return
     }
 
-    if (!run || !inbox.isCurrentResponse(frame) || (delayed && run.isOver)) {
-      this.reject(frame.reply, delivery.deliveries)
+    if (!run || !inbox.isCurrentResponse(frame) || (queue && run.isOver)) {
+      this.sendNak(frame.reply, delivery.deliveries)
       return
     }
 
-    this.chunkTime ||= clock()
+    this.readArrivedAt ||= clock()
     mode.fetchTimer?.countMessage()
     inbox.countMessage(frame)
     const {chunk, replyStart, replyEnd} = frame
     const sequence = Number(delivery.sequence)
     const bytes = frame.end - frame.headersStart
-    if (delivery.deliveries > 1 && this.countRedelivery(run, sequence)) return
+    if (delivery.deliveries > 1 && this.countAndCheckIfDuplicate(run, sequence)) return
 
     const storedAt = mode.serverOffset === undefined ? undefined : delivery.time - mode.serverOffset
-    if (delayed) {
+    if (queue) {
       const reply = Buffer.from(chunk.subarray(replyStart, replyEnd))
-      delayed.add({reply, sequence, bytes, storedAt, deliveries: delivery.deliveries}, run.signal)
+      queue.add({reply, sequence, bytes, storedAt, deliveries: delivery.deliveries}, run.signal)
       return
     }
 
-    recordLatency(run, storedAt, this.chunkTime)
+    recordLatency(run, storedAt, this.readArrivedAt)
     this.countAndAcknowledge(chunk, replyStart, replyEnd, sequence, bytes)
-    // One chunk can hold the whole batch, and the server would be idle until its end.
-    const isRefillDue = inbox.expected === Math.floor(this.options.plan.batch * mode.refillAt)
+    // One read of the socket can hold the whole batch, and the server would be idle until its end.
+    const isRefillDue =
+      inbox.expected === Math.floor(this.options.plan.batch * mode.refillAtFraction)
     if (mode.requestsEarly && isRefillDue) this.acknowledgeAndRequest()
   }
 
   /**
-   * Counts a redelivered message. Returns true for a duplicate, which this client still holds or
-   * has just acknowledged. Its place then goes back to the pool, because another message is needed.
+   * Counts a redelivered message. It is a duplicate if this client still holds it or has just
+   * acknowledged it. The run then needs another message instead, so one goes back to the pool.
    */
-  private countRedelivery({tally}: ClientRun, sequence: number): boolean {
+  private countAndCheckIfDuplicate({tally}: ClientRun, sequence: number): boolean {
     tally.redelivered++
-    const isKnown =
+    const isDuplicate =
       this.acks.isUnconfirmed(sequence) ||
-      this.delayed?.items.some((message) => message.sequence === sequence)
-    if (!isKnown) return false
+      this.queue?.items.some((message) => message.sequence === sequence)
+    if (!isDuplicate) return false
 
     tally.duplicates++
     this.options.pool.giveBack(1)
@@ -251,16 +258,21 @@ class Puller implements Workload, Receiver<void> {
     bytes: number,
   ): void {
     // With --doubleack, a message counts after the server's confirmation.
-    if (!this.confirmsEach) {
-      this.options.client.run?.tally.addMessages(1, bytes, this.chunkTime || clock())
+    if (!this.awaitsEachConfirmation) {
+      this.options.client.run?.tally.addMessages(1, bytes, this.readArrivedAt || clock())
     }
     if (this.acknowledges) this.acks.add(chunk, replyStart, replyEnd, sequence, bytes)
   }
 
-  private handleDelayed({reply, sequence, bytes, storedAt}: Delayed): Promise<void> | undefined {
+  private handleQueued({
+    reply,
+    sequence,
+    bytes,
+    storedAt,
+  }: QueuedMessage): Promise<void> | undefined {
     recordLatency(this.options.client.currentRun, storedAt, clock())
     this.countAndAcknowledge(reply, 0, reply.length, sequence, bytes)
-    if (this.confirmsEach) return this.confirmAndRequest()
+    if (this.awaitsEachConfirmation) return this.confirmAndRequest()
     this.acknowledgeAndRequest()
     return undefined
   }
@@ -269,27 +281,27 @@ class Puller implements Workload, Receiver<void> {
     const start = clock()
     await this.acks.confirmAll()
     const time = clock() - start
-    const average = this.confirmationTime ?? time
-    this.confirmationTime = average + (time - average) * CONFIRMATION_WEIGHT
+    const average = this.averageConfirmationMs ?? time
+    this.averageConfirmationMs = average + (time - average) * CONFIRMATION_WEIGHT
     this.requestMore()
   }
 
   /**
-   * Lets the server deliver a message again, perhaps to another client. After its last delivery,
-   * the server would give up on it instead, before the backlog is counted.
+   * Lets the server deliver a message again, perhaps to another client. The last allowed delivery
+   * gets no NAK: the server would give up on the message, which would be missing in the backlog.
    */
-  private reject(reply: string, deliveries: number): void {
+  private sendNak(reply: string, deliveries: number): void {
     const {client, facts} = this.options
-    const isLast = deliveries === facts.consumer!.max_deliver
-    if (this.acknowledges && client.isConnected && !isLast) {
+    const isLastDelivery = deliveries === facts.consumer!.max_deliver
+    if (this.acknowledges && client.isConnected && !isLastDelivery) {
       client.send(Buffer.from(`PUB ${reply} 4\r\n-NAK\r\n`))
     }
   }
 
   /** Called after each read of the socket. */
   chunk(): void {
-    if (this.chunkTime === 0) return
-    this.chunkTime = 0
+    if (this.readArrivedAt === 0) return
+    this.readArrivedAt = 0
     if (!this.options.client.run) return
     this.inbox.noteActivity()
     this.acknowledgeAndRequest()
@@ -317,14 +329,14 @@ class Puller implements Workload, Receiver<void> {
    */
   private get hasMoreMessagesSoon(): boolean {
     const {plan, pool} = this.options
-    return !this.delayed && !pool.isEmpty && this.delivery.pending > plan.clients * plan.batch
+    return !this.queue && !pool.isEmpty && this.delivery.pending > plan.clients * plan.batch
   }
 
   private handleStatus(status: PullStatus | undefined): void {
     if (!status) return
 
     const {client, plan, pool, facts} = this.options
-    this.chunkTime ||= clock()
+    this.readArrivedAt ||= clock()
     if (status.meaning === 'gone') {
       const consumer = `consumer ${plan.stream.name} > ${facts.consumer!.name}`
       client.fail(new NotFoundError(`${consumer} was deleted`))

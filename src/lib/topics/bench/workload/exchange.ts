@@ -1,10 +1,11 @@
-// Sends messages and matches their answers, by a number in each reply subject. A message is in
-// `inFlight` until it is answered, or fails after `getMaxWait`. Meanwhile it is sent again:
+// An Exchange sends the messages of one client, and matches their answers. A message has:
+// - an index, which counts the messages of this client in the run from 0;
+// - a message number, which counts over all clients: the index plus `run.share.first`;
+// - a reply number, which is the end of its reply subject and identifies its answer.
 //
-// - after a reconnect;
-// - shortly after a temporary failure; until then it is also in `awaitingRetry`;
-// - when its answer is later than --timeout. A late request to a service moves to `setAside`
-//   instead, where it leaves room for the next one, and its answer still counts.
+// A message is in `inFlight` until it is answered, or fails after `getMaxWait`. It is sent again
+// after a reconnect, shortly after a temporary failure, and when it is late: unanswered after
+// --timeout. A late request to a service is not sent again, but moves to `setAside`.
 
 import {setImmediate as nextTurn} from 'node:timers/promises'
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -25,7 +26,7 @@ import {createFrames, type FrameTemplate} from './templates.ts'
 import {MAX_IN_FLIGHT_BYTES} from './windows.ts'
 import {onlyWhileConnected, withPeriodicCheck} from './workload.ts'
 
-const NUMBER_DIGITS = 10
+const REPLY_NUMBER_DIGITS = 10
 const RETRY_DELAY_MS = 100
 const MAX_WRITE_BYTES = 1024 * 1024
 
@@ -37,12 +38,9 @@ export type ReplyVerdict = number | 'again' | Error
 
 /** The messages of an exchange, and what their answers mean. */
 export type Dialogue = {
-  /** Returns the operations of `count` messages, from number `first` of the benchmark. */
-  make(first: number, count: number): Buffer
-  /**
-   * @param index of the message in the run, from 0
-   * @param now when the answer arrived
-   */
+  /** Returns the PUB operations of `count` consecutive messages. */
+  make(firstMessageNumber: number, count: number): Buffer
+  /** @param now when the answer arrived */
   judge(frame: Frame, index: number, now: number): ReplyVerdict
   /** Bytes of a message. */
   bytes: number
@@ -81,21 +79,22 @@ export class Exchange implements Receiver<void> {
   /** The reply subject, with zeros in place of the reply number. */
   private readonly replyTemplate: string
   private readonly inFlight: InFlightMessages
+  /** `run` sets this and the next two fields. */
   private dialogue!: Dialogue
-  /** `options.window`, or less for large messages. */
+  /** The most unanswered messages in this run: `options.window`, or fewer if they are large. */
   private window = 1
-  private maxPerWrite = 1
+  private maxMessagesPerWrite = 1
   /** The indexes of the messages that failed temporarily, and are to be sent again. */
   private readonly awaitingRetry = new Set<number>()
   /** Late requests to a service, by their reply numbers. `begun` is when the latency started. */
   private readonly setAside = new Map<number, {index: number; begun: number; sent: number}>()
   /** The longest time that the answer to a request in `setAside` took, in milliseconds. */
   private slowestLateAnswer = 0
-  private hasAnswer = false
+  private hasReceivedAnswer = false
   /** The answers to all clients: their number, when it last rose, and the longest time between. */
   private answersOfAll = {count: 0, time: 0, longestPause: 0}
-  /** When the current chunk arrived; 0 before its first answer. */
-  private chunkTime = 0
+  /** When the current read of the socket had its first answer. `chunk` sets it back to 0. */
+  private readArrivedAt = 0
   /** Ends the current `waitForChange`. */
   private wake: () => void = () => {}
 
@@ -104,7 +103,7 @@ export class Exchange implements Receiver<void> {
     this.plan = plan
     this.options = options
     this.inFlight = new InFlightMessages(options.window, options.isAnsweredOnce)
-    this.replyTemplate = `${client.receiveReplies(this)}.${'0'.repeat(NUMBER_DIGITS)}`
+    this.replyTemplate = `${client.receiveReplies(this)}.${'0'.repeat(REPLY_NUMBER_DIGITS)}`
   }
 
   /** Encodes a template, and gives each copy the reply subject with its reply number. */
@@ -119,7 +118,7 @@ export class Exchange implements Receiver<void> {
             writeDigits(
               block,
               at + replyEnd,
-              NUMBER_DIGITS,
+              REPLY_NUMBER_DIGITS,
               inFlight.getReplyNumber(index - client.currentRun.share.first),
             ),
       ],
@@ -130,8 +129,8 @@ export class Exchange implements Receiver<void> {
     const block = frames.copy()
     const make: Dialogue['make'] =
       options.window === 1
-        ? (first) => frames.fill(block, first, 1)
-        : (first, count) => frames.make(first, count)
+        ? (messageNumber) => frames.fill(block, messageNumber, 1)
+        : (messageNumber, count) => frames.make(messageNumber, count)
     return {make, bytes}
   }
 
@@ -140,13 +139,13 @@ export class Exchange implements Receiver<void> {
     return this.inFlight.getLatencyStart(index)
   }
 
-  /** Sends the share of a run, and resolves when no more answers are expected. */
+  /** Sends this client's messages of a run, and resolves when no more answers are expected. */
   async run(run: ClientRun, dialogue: Dialogue): Promise<void> {
     const {client, options, inFlight} = this
     const bytes = Math.max(1, dialogue.bytes)
     this.dialogue = dialogue
     this.window = Math.min(options.window, Math.max(1, Math.floor(MAX_IN_FLIGHT_BYTES / bytes)))
-    this.maxPerWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
+    this.maxMessagesPerWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
     this.answersOfAll = {count: 0, time: clock(), longestPause: 0}
     const check = onlyWhileConnected(client, (hasReconnected) =>
       this.handleOverdue(run, hasReconnected),
@@ -199,17 +198,17 @@ export class Exchange implements Receiver<void> {
   }
 
   private get isBlocked(): boolean {
-    return this.sendable < 1 || !this.client.isConnected
+    return this.sendableCount < 1 || !this.client.isConnected
   }
 
   /** Whether a loop sends at the times of --rate or --sleep. Otherwise `refill` sends. */
-  private get isPaced(): boolean {
+  private get isSentByTimer(): boolean {
     return this.plan.rate !== undefined || this.plan.sleep !== undefined
   }
 
   /** Any answer shows that the service exists, also one to another client. */
-  private get hasService(): boolean {
-    return this.hasAnswer || (this.client.run?.tally.messagesOfAll ?? 0) > 0
+  private get isServiceKnownToExist(): boolean {
+    return this.hasReceivedAnswer || (this.client.run?.tally.messagesOfAll ?? 0) > 0
   }
 
   /** How long a request to a service keeps its place in the window. */
@@ -226,7 +225,7 @@ export class Exchange implements Receiver<void> {
       const {time, longestPause} = this.answersOfAll
       const usualPause = Math.min(2 * longestPause, this.plan.idleTimeout / 2)
       const silence = clock() - Math.max(tally.ended, time)
-      return this.hasService && silence > Math.max(this.setAsideAfter, usualPause)
+      return this.isServiceKnownToExist && silence > Math.max(this.setAsideAfter, usualPause)
     }
     while (inFlight.waiting > 0 || (setAside.size > 0 && !areSetAsideLost())) {
       await this.waitForChange()
@@ -246,7 +245,7 @@ export class Exchange implements Receiver<void> {
   }
 
   /** How many more messages the window, the link, the ring and the share allow. */
-  private get sendable(): number {
+  private get sendableCount(): number {
     const {inFlight, window, client, dialogue, replyTemplate} = this
     return Math.min(
       window - inFlight.waiting,
@@ -260,21 +259,26 @@ export class Exchange implements Receiver<void> {
 
   /** Sends the messages that are due, as far as the window allows. */
   private sendDue(): void {
-    const {inFlight, client, dialogue, maxPerWrite, plan} = this
+    const {inFlight, client, dialogue, maxMessagesPerWrite, plan} = this
     const {run} = client
     if (!run || run.isOver || !client.isConnected) return
 
     const {pace, share} = run
-    const from = inFlight.next
-    const withoutRate = plan.sleep ? 1 : Infinity
-    const wanted = pace ? pace.countDue() - from : withoutRate
-    const count = Math.min(this.sendable, wanted)
+    const firstIndex = inFlight.next
+    const dueWithoutRate = plan.sleep ? 1 : Infinity
+    const dueCount = pace ? pace.countDue() - firstIndex : dueWithoutRate
+    const count = Math.min(this.sendableCount, dueCount)
     if (count < 1) return
 
     const now = clock()
-    for (let i = from; i < from + count; i++) inFlight.add(pace ? pace.latencyStart(i) : now, now)
-    for (let i = from; i < from + count; i += maxPerWrite) {
-      const operations = dialogue.make(share.first + i, Math.min(maxPerWrite, from + count - i))
+    for (let i = firstIndex; i < firstIndex + count; i++) {
+      inFlight.add(pace ? pace.latencyStart(i) : now, now)
+    }
+    for (let i = firstIndex; i < firstIndex + count; i += maxMessagesPerWrite) {
+      const operations = dialogue.make(
+        share.first + i,
+        Math.min(maxMessagesPerWrite, firstIndex + count - i),
+      )
       sendNow(client.connection, operations)
     }
     run.tally.sent = inFlight.next
@@ -283,30 +287,32 @@ export class Exchange implements Receiver<void> {
   message(frame: Frame): void {
     const {inFlight, options, client} = this
     const {chunk, subjectEnd} = frame
-    const replyNumber = readDigits(chunk, subjectEnd - NUMBER_DIGITS, subjectEnd)
+    const replyNumber = readDigits(chunk, subjectEnd - REPLY_NUMBER_DIGITS, subjectEnd)
     const setAside = this.setAside.size > 0 ? this.setAside.get(replyNumber) : undefined
     const index = setAside?.index ?? inFlight.findByReplyNumber(replyNumber)
     if (!client.run || index === undefined) return
 
     const {tally} = client.run
-    this.chunkTime ||= clock()
+    this.readArrivedAt ||= clock()
 
-    const verdict = this.dialogue.judge(frame, index, this.chunkTime)
+    const verdict = this.dialogue.judge(frame, index, this.readArrivedAt)
     if (verdict === 'again') {
-      if (options.isService && !this.hasService) client.fail(noRespondersError())
+      if (options.isService && !this.isServiceKnownToExist) client.fail(noRespondersError())
       if (setAside) return
       this.awaitingRetry.add(index)
       // Backdate the message, so that `handleOverdue` finds it late after RETRY_DELAY_MS.
-      inFlight.setLastSent(index, this.chunkTime + RETRY_DELAY_MS - client.api.timeout)
+      inFlight.setLastSent(index, this.readArrivedAt + RETRY_DELAY_MS - client.api.timeout)
       return
     }
 
-    this.hasAnswer = true
+    this.hasReceivedAnswer = true
     if (typeof verdict === 'number') {
-      tally.latencies.record(this.chunkTime - (setAside?.begun ?? inFlight.getLatencyStart(index)))
-      tally.addMessages(1, verdict, this.chunkTime)
+      tally.latencies.record(
+        this.readArrivedAt - (setAside?.begun ?? inFlight.getLatencyStart(index)),
+      )
+      tally.addMessages(1, verdict, this.readArrivedAt)
       if (this.window === 1 && client.run.pace && !setAside) {
-        const time = this.chunkTime - inFlight.firstSent(index)
+        const time = this.readArrivedAt - inFlight.firstSent(index)
         tally.quickestAnswer = Math.min(tally.quickestAnswer ?? time, time)
       }
     } else {
@@ -315,7 +321,7 @@ export class Exchange implements Receiver<void> {
 
     if (setAside) {
       this.setAside.delete(replyNumber)
-      this.slowestLateAnswer = Math.max(this.slowestLateAnswer, this.chunkTime - setAside.sent)
+      this.slowestLateAnswer = Math.max(this.slowestLateAnswer, this.readArrivedAt - setAside.sent)
     } else {
       inFlight.remove(index)
     }
@@ -323,10 +329,10 @@ export class Exchange implements Receiver<void> {
 
   /** Called after each read of the socket. */
   chunk(): void {
-    if (this.chunkTime === 0) return
-    this.chunkTime = 0
+    if (this.readArrivedAt === 0) return
+    this.readArrivedAt = 0
     this.refill()
-    if (this.isPaced || this.inFlight.waiting === 0 || this.client.run?.isOver) this.wake()
+    if (this.isSentByTimer || this.inFlight.waiting === 0 || this.client.run?.isOver) this.wake()
   }
 
   /** Called periodically. Gives up on messages, sets them aside, or sends them again. */
@@ -337,24 +343,29 @@ export class Exchange implements Receiver<void> {
     const maxWait = getMaxWait(plan)
     const {isService} = this.options
     if (isService) this.noteAnswersOfAll(run.tally.messagesOfAll, now)
-    for (let i = inFlight.oldest; i < inFlight.next; i++) {
-      if (!inFlight.has(i)) continue
+    for (let index = inFlight.oldest; index < inFlight.next; index++) {
+      if (!inFlight.has(index)) continue
 
-      const waited = now - inFlight.firstSent(i)
-      const isLate = isOverdue(connection, now - inFlight.lastSent(i), api.timeout, waited)
+      const sinceFirstSent = now - inFlight.firstSent(index)
+      const isLate = isOverdue(
+        connection,
+        now - inFlight.lastSent(index),
+        api.timeout,
+        sinceFirstSent,
+      )
       // A service may still be working on a late request, unless that was refused or may be lost.
-      const isSlowService = isLate && isService && !hasReconnected && !this.awaitingRetry.has(i)
-      if (isOverdue(connection, waited, maxWait)) {
+      const isSlowService = isLate && isService && !hasReconnected && !this.awaitingRetry.has(index)
+      if (isOverdue(connection, sinceFirstSent, maxWait)) {
         run.tally.addErrors(1, new Error(`no answer within ${goDuration(maxWait)}`))
-        inFlight.remove(i, false)
+        inFlight.remove(index, false)
       } else if (isSlowService) {
-        this.trySetAside(i, now)
+        this.trySetAside(index, now)
       } else if (hasReconnected || isLate) {
-        this.awaitingRetry.delete(i)
+        this.awaitingRetry.delete(index)
         if (isLate) checkLiveness(connection)
-        inFlight.setLastSent(i, now)
+        inFlight.setLastSent(index, now)
         run.tally.retries++
-        client.send(this.dialogue.make(run.share.first + i, 1))
+        client.send(this.dialogue.make(run.share.first + index, 1))
       }
     }
 
@@ -386,7 +397,7 @@ export class Exchange implements Receiver<void> {
   /** Sends new messages in place of those that are answered. */
   private refill(): void {
     this.inFlight.skipAnswered()
-    if (!this.isPaced) this.sendDue()
+    if (!this.isSentByTimer) this.sendDue()
   }
 }
 

@@ -1,3 +1,9 @@
+// The client of `bench js pub fast`. It sends a run as one fast batch (ADR-50), whose messages are
+// stored as they arrive. The stream acknowledges many messages at once, and says each time how many
+// the next acknowledgement covers. That number is called the flow.
+// If a batch ends early, a new one continues with the messages that are not "finished": neither
+// stored nor refused. The latency is the time from a write to the acknowledgement that covers it.
+
 import {nuid} from '@nats-io/nats-core'
 import {isObject, type Json, parseJson} from '#core/base/json.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
@@ -23,19 +29,14 @@ const SEQUENCE_DIGITS = 10
 const START = 0
 const APPEND = 1
 const FINAL = 2
-const PING = 4
+const REQUEST_ACK = 4
 /** After this time without an acknowledgement, the client requests one. */
-const LATE_MS = 1000
+const REQUEST_ACK_AFTER_MS = 1000
 /** "batch publish ID unknown", after a restart, or if the answer to the last message was lost */
 const UNKNOWN_BATCH_ERROR = ErrorCode.BatchPublishUnknownBatchID
 /** Messages per write: the next ones are prepared while these are sent. */
-const MAX_WRITE = 250
+const MAX_MESSAGES_PER_WRITE = 250
 
-/**
- * `bench js pub fast`: a run is one fast batch (ADR-50), whose messages are stored as they arrive.
- * With each acknowledgement the stream sets how many messages the next one covers. The latency is
- * the time from writing some messages to the acknowledgement that covers them.
- */
 export function publishFast(options: WorkloadOptions): Workload {
   const publisher = new FastPublisher(options)
   return {work: (run) => withPeriodicCheck(() => publisher.wake(), publisher.work(run))}
@@ -44,15 +45,15 @@ export function publishFast(options: WorkloadOptions): Workload {
 /** The values that `addReplySubject` writes into the next messages. Set them before each write. */
 type ReplyFields = {
   batchNumber: number
-  /** The index of the first message of the batch. */
-  firstIndex: number
+  /** The number of the batch's first message, counted over all clients. */
+  firstMessageNumber: number
   operation: number
 }
 
 /**
  * Gives each message the reply subject `PREFIX<batch>.<flow>.fail.<sequence>.<operation>.$FI`. The
- * flow is the most messages for each acknowledgement. `fail` makes a missing message end the batch,
- * and `$FI` marks the subject as one of a fast batch.
+ * flow is the highest that the stream may choose, and the sequence counts from 1 in each batch.
+ * `fail` makes a missing message end the batch, and `$FI` marks the subject as one of a fast batch.
  */
 function addReplySubject(
   template: FrameTemplate,
@@ -67,10 +68,15 @@ function addReplySubject(
     const operationEnd = replyEnd - '.$FI'.length
     const sequenceEnd = operationEnd - '.0'.length
     const batchEnd = sequenceEnd - SEQUENCE_DIGITS - middle.length
-    return (block, at, index) => {
-      writeDigits(block, at + batchEnd, BATCH_DIGITS, fields.batchNumber)
-      writeDigits(block, at + sequenceEnd, SEQUENCE_DIGITS, index - fields.firstIndex + 1)
-      writeDigits(block, at + operationEnd, 1, fields.operation)
+    return (block, messageStart, messageNumber) => {
+      writeDigits(block, messageStart + batchEnd, BATCH_DIGITS, fields.batchNumber)
+      writeDigits(
+        block,
+        messageStart + sequenceEnd,
+        SEQUENCE_DIGITS,
+        messageNumber - fields.firstMessageNumber + 1,
+      )
+      writeDigits(block, messageStart + operationEnd, 1, fields.operation)
     }
   })
 }
@@ -82,25 +88,23 @@ class Batch {
   readonly finishedBefore: number
   /** Messages that remain for this batch. */
   readonly count: number
-  /**
-   * Writes that are not completely stored. `upTo` is `sent` after the write, and `since` is when
-   * its latency started.
-   */
-  readonly writes: {upTo: number; since: number; block: Buffer}[] = []
+  /** In the order of sending. `sentAfter` is the value of `sent` after the write. */
+  readonly unstoredWrites: {sentAfter: number; latencyStart: number; block: Buffer}[] = []
 
-  /** Messages of this batch that are written, and those that the stream has acknowledged. */
+  /** The messages of this batch that `write` has sent. */
   sent = 0
+  /** Those that the stream has acknowledged; set by `applyAnswer`. */
   stored = 0
-  /** Stored messages that are in the tally. */
-  counted = 0
-  /** Messages per acknowledgement; 0 before the first one. */
-  flow = 0
+  /** Those that `countStored` has added to the tally, the counters of the run. */
+  storedInTally = 0
+  /** The flow; 0 before the first acknowledgement. */
+  messagesPerAck = 0
 
-  /** When the batch last made progress, and when an acknowledgement was last requested. */
-  answeredAt = clock()
-  askedAt = this.answeredAt
-  /** The number of reconnects of the client that have been dealt with. */
-  reconnects: number
+  /** When messages were last stored, or the client last had no reason to expect an answer. */
+  progressedAt = clock()
+  ackRequestedAt = this.progressedAt
+  /** `client.reconnects` when the batch began, or at the last request for an acknowledgement. */
+  handledReconnects: number
 
   /** Whether the batch is complete, refused, or unknown to the server. */
   hasEnded = false
@@ -110,7 +114,7 @@ class Batch {
     this.run = run
     this.finishedBefore = finishedBefore
     this.count = run.share.count - finishedBefore
-    this.reconnects = reconnects
+    this.handledReconnects = reconnects
   }
 
   /**
@@ -126,7 +130,7 @@ class Batch {
       this.hasEnded = true
       this.stored = Math.max(this.stored, Number(answer.count ?? 0))
     } else if (answer.type === 'ack') {
-      this.flow = Number(answer.msgs)
+      this.messagesPerAck = Number(answer.msgs)
       this.stored = Math.max(this.stored, Number(answer.seq))
     }
   }
@@ -148,20 +152,23 @@ class Batch {
   }
 }
 
-/** Sends a run as one batch. If the batch ends early, a new one continues. */
 class FastPublisher {
-  /** Ends the wait for an answer. */
+  /** Ends `waitForAnswer`. It is also called periodically, so that `sendBatch` notices a delay. */
   wake: () => void = () => {}
 
   private readonly plan: WorkloadOptions['plan']
   private readonly client: BenchClient
   private readonly replyPrefix: string
-  private readonly reply: ReplyFields = {batchNumber: 0, firstIndex: 0, operation: APPEND}
+  private readonly replyFields: ReplyFields = {
+    batchNumber: 0,
+    firstMessageNumber: 0,
+    operation: APPEND,
+  }
   private readonly frames: ReturnType<typeof createFrames>['frames']
   /** The bytes that are counted for each message. */
-  private readonly bytes: number
+  private readonly bytesPerMessage: number
   /** Blocks whose messages are stored, so that they can be used again. */
-  private readonly spare: Buffer[] = []
+  private readonly spareBlocks: Buffer[] = []
   private batch: Batch | undefined
 
   constructor(options: WorkloadOptions) {
@@ -174,47 +181,47 @@ class FastPublisher {
 
     const body = getBody(options)
     const template = createTemplate(client, plan, body)
-    addReplySubject(template, this.replyPrefix, chooseMaxFlow(plan, body.length), this.reply)
+    addReplySubject(template, this.replyPrefix, chooseMaxFlow(plan, body.length), this.replyFields)
 
-    const {frames, bytes} = createFrames(client, template, plan.sleep ? 1 : MAX_WRITE)
+    const {frames, bytes} = createFrames(client, template, plan.sleep ? 1 : MAX_MESSAGES_PER_WRITE)
     this.frames = frames
-    this.bytes = bytes
+    this.bytesPerMessage = bytes
   }
 
   async work(run: ClientRun): Promise<void> {
-    let done = 0
+    let finished = 0
     let progressedAt = clock()
-    while (done < run.share.count && !run.isOver) {
+    while (finished < run.share.count && !run.isOver) {
       await this.client.whenConnected(run)
       if (run.isOver) return
 
-      const finished = await this.sendBatch(this.startBatch(run, done))
-      done += finished
-      if (finished > 0) {
+      const finishedInBatch = await this.sendBatch(this.startBatch(run, finished))
+      finished += finishedInBatch
+      if (finishedInBatch > 0) {
         progressedAt = clock()
       } else if (clock() - progressedAt > getMaxWait(this.plan)) {
-        run.tally.addErrors(run.tally.sent - done, new Error('the stream does not respond'))
+        run.tally.addErrors(run.tally.sent - finished, new Error('the stream does not respond'))
         return
       }
     }
   }
 
   private startBatch(run: ClientRun, finishedBefore: number): Batch {
-    this.reply.batchNumber++
-    this.reply.firstIndex = run.share.first + finishedBefore
+    this.replyFields.batchNumber++
+    this.replyFields.firstMessageNumber = run.share.first + finishedBefore
     this.batch = new Batch(run, finishedBefore, this.client.reconnects)
     return this.batch
   }
 
   private receive(frame: Frame): void {
-    const current = `${this.replyPrefix}${String(this.reply.batchNumber).padStart(BATCH_DIGITS, '0')}.`
-    if (!frame.subject.startsWith(current) || frame.body.length === 0) return
+    const currentBatchPrefix = `${this.replyPrefix}${String(this.replyFields.batchNumber).padStart(BATCH_DIGITS, '0')}.`
+    if (!frame.subject.startsWith(currentBatchPrefix) || frame.body.length === 0) return
 
     const answer = parseJson(frame.body.toString())
     if (!isObject(answer) || !this.batch) return
 
     this.batch.applyAnswer(answer)
-    // At once: with a rate or --sleep, the sender only wakes up for its next message.
+    // This cannot wait for `sendBatch`, which may sleep until its next message is due.
     this.countStored(this.batch)
     this.wake()
   }
@@ -225,34 +232,34 @@ class FastPublisher {
     const {plan, client} = this
     const {run} = batch
     // The messages that a PONG has shown to be at the server, although they may not be stored yet.
-    let atServer = 0
+    let arrivedAtServer = 0
 
     while (!batch.hasEnded && !run.isAbandoned) {
       if (!this.checkProgress(batch)) break
       if (run.isOver && batch.sent === 0) return 0
 
       const pace = run.isOver ? undefined : run.pace
-      const next = batch.finishedBefore + batch.sent
+      const nextIndex = batch.finishedBefore + batch.sent
       const allowed = this.countAllowed(batch)
-      const due = pace ? Math.min(allowed, pace.countDue() - next) : allowed
+      const due = pace ? Math.min(allowed, pace.countDue() - nextIndex) : allowed
       if (due < 1 || !client.isConnected) {
-        const isEarly = pace && allowed > 0 && client.isConnected
-        await (isEarly ? pace.waitWithTimer(next) : this.waitForAnswer())
+        const waitsForSchedule = pace && allowed > 0 && client.isConnected
+        await (waitsForSchedule ? pace.waitWithTimer(nextIndex) : this.waitForAnswer())
         continue
       }
 
-      const mayBeOnLink = batch.sent - Math.max(batch.stored, atServer)
-      const fitting = countSendable(client, this.frames.size, mayBeOnLink)
-      if (fitting < 1) {
-        // The link is full. Waiting for it must not count as a late acknowledgement or an idle run.
+      const maybeInTransit = batch.sent - Math.max(batch.stored, arrivedAtServer)
+      const fittingBandwidth = countSendable(client, this.frames.size, maybeInTransit)
+      if (fittingBandwidth < 1) {
+        // The network is behind. This wait must not count as a late acknowledgement or an idle run.
         await run.waitUnlessAbandoned(client.connection.flush())
-        atServer = batch.sent
-        batch.answeredAt = clock()
-        run.tally.showPartialProgress((atServer - batch.stored) / MAX_FLOW)
+        arrivedAtServer = batch.sent
+        batch.progressedAt = clock()
+        run.tally.showPartialProgress((arrivedAtServer - batch.stored) / MAX_FLOW)
         continue
       }
 
-      this.writeDue(batch, Math.min(due, fitting))
+      this.writeDue(batch, Math.min(due, fittingBandwidth))
       if (plan.sleep && !run.isOver) await waitExactly(plan.sleep, run.signal)
     }
 
@@ -268,19 +275,19 @@ class FastPublisher {
 
   /** Adds newly stored messages and their latencies to the tally. */
   private countStored(batch: Batch): void {
-    const {stored, counted, writes} = batch
-    if (stored === counted) return
+    const {stored, storedInTally, unstoredWrites} = batch
+    if (stored === storedInTally) return
 
     const {tally} = batch.run
-    tally.addMessages(stored - counted, (stored - counted) * this.bytes)
-    batch.counted = stored
-    batch.answeredAt = clock()
+    tally.addMessages(stored - storedInTally, (stored - storedInTally) * this.bytesPerMessage)
+    batch.storedInTally = stored
+    batch.progressedAt = clock()
 
-    while (writes[0] && writes[0].upTo <= stored) {
-      const {since, block} = writes[0]
-      writes.shift()
-      tally.latencies.record(batch.answeredAt - since)
-      this.spare.push(block)
+    while (unstoredWrites[0] && unstoredWrites[0].sentAfter <= stored) {
+      const {latencyStart, block} = unstoredWrites[0]
+      unstoredWrites.shift()
+      tally.latencies.record(batch.progressedAt - latencyStart)
+      this.spareBlocks.push(block)
     }
   }
 
@@ -288,16 +295,16 @@ class FastPublisher {
   private checkProgress(batch: Batch): boolean {
     const {client} = this
     if (batch.sent === batch.stored || !client.isConnected) {
-      batch.answeredAt = clock()
+      batch.progressedAt = clock()
       return true
     }
 
-    if (clock() - batch.answeredAt > getMaxWait(this.plan)) return false
+    if (clock() - batch.progressedAt > getMaxWait(this.plan)) return false
 
-    const hasReconnected = client.reconnects !== batch.reconnects
-    const silence = clock() - Math.max(batch.askedAt, batch.answeredAt)
-    if (hasReconnected || isOverdue(client.connection, silence, LATE_MS)) {
-      batch.reconnects = client.reconnects
+    const hasReconnected = client.reconnects !== batch.handledReconnects
+    const silence = clock() - Math.max(batch.ackRequestedAt, batch.progressedAt)
+    if (hasReconnected || isOverdue(client.connection, silence, REQUEST_ACK_AFTER_MS)) {
+      batch.handledReconnects = client.reconnects
       this.requestAck(batch)
     }
     return true
@@ -308,25 +315,27 @@ class FastPublisher {
    * leader.
    */
   private requestAck(batch: Batch): void {
-    const {client, reply} = this
+    const {client, replyFields} = this
     // Restore the operation afterwards, because `countAllowed` reads it.
-    const {operation} = reply
-    reply.operation = PING
-    client.send(this.frames.make(reply.firstIndex + batch.sent - 1, 1))
-    reply.operation = operation
+    const {operation} = replyFields
+    replyFields.operation = REQUEST_ACK
+    client.send(this.frames.make(replyFields.firstMessageNumber + batch.sent - 1, 1))
+    replyFields.operation = operation
 
-    batch.askedAt = clock()
-    if (batch.askedAt - batch.answeredAt > client.api.timeout) checkLiveness(client.connection)
+    batch.ackRequestedAt = clock()
+    if (batch.ackRequestedAt - batch.progressedAt > client.api.timeout) {
+      checkLiveness(client.connection)
+    }
   }
 
   /** Returns the most messages that the next write may contain. */
-  private countAllowed({run, count, sent, stored, flow}: Batch): number {
+  private countAllowed({run, count, sent, stored, messagesPerAck}: Batch): number {
     const {outstandingAcks = 1} = this.plan
     // When the run is over, only the message that ends the batch remains.
-    const finalLeft = this.reply.operation === FINAL ? 0 : 1
+    const finalLeft = this.replyFields.operation === FINAL ? 0 : 1
     const left = run.isOver ? finalLeft : count - sent
     // The answer to the first message sets the flow.
-    const allowed = sent === 0 ? 1 : flow * outstandingAcks - (sent - stored)
+    const allowed = sent === 0 ? 1 : messagesPerAck * outstandingAcks - (sent - stored)
     return Math.min(left, allowed, this.frames.perBlock)
   }
 
@@ -339,14 +348,14 @@ class FastPublisher {
   }
 
   private write(batch: Batch, count: number, operation: number): void {
-    const {frames, reply} = this
+    const {frames, replyFields} = this
     const {run, finishedBefore, sent} = batch
-    const block = this.spare.pop() ?? frames.copy()
-    const since = run.pace ? run.pace.latencyStart(finishedBefore + sent) : clock()
-    batch.writes.push({upTo: sent + count, since, block})
+    const block = this.spareBlocks.pop() ?? frames.copy()
+    const latencyStart = run.pace ? run.pace.latencyStart(finishedBefore + sent) : clock()
+    batch.unstoredWrites.push({sentAfter: sent + count, latencyStart, block})
 
-    reply.operation = operation
-    this.client.send(frames.fill(block, reply.firstIndex + sent, count))
+    replyFields.operation = operation
+    this.client.send(frames.fill(block, replyFields.firstMessageNumber + sent, count))
     batch.sent += count
     run.tally.sentUpTo(finishedBefore + batch.sent)
   }

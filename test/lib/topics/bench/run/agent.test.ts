@@ -184,18 +184,18 @@ describe('limits', () => {
 
 test('the shortest round trip determines the clock of an agent', () => {
   const round = (sent: number, there: number, back: number) => ({
-    sent: {clock: sent, time: sent + 5000},
-    there: {clock: there, time: there + 7000},
-    back: {clock: back, time: back + 5000},
+    before: {clock: sent, time: sent + 5000},
+    remote: {clock: there, time: there + 7000},
+    after: {clock: back, time: back + 5000},
   })
 
   // The other clock is 1000 ahead. In slow round trips, one direction takes longer.
   const rounds = [round(0, 1009, 10), round(20, 1020.9, 22), round(40, 1041, 60)]
-  const {offset, uncertainty, timeOffset, slowest} = estimateClockOffset(rounds)
-  expect(offset).toBeCloseTo(999.9)
-  expect([uncertainty, slowest]).toEqual([1, 20])
-  expect(Math.abs(offset - 1000)).toBeLessThanOrEqual(uncertainty)
-  expect(timeOffset).toBeCloseTo(2999.9)
+  const {agentAheadMs, uncertainty, timeOfDayAheadMs, slowestMs} = estimateClockOffset(rounds)
+  expect(agentAheadMs).toBeCloseTo(999.9)
+  expect([uncertainty, slowestMs]).toEqual([1, 20])
+  expect(Math.abs(agentAheadMs - 1000)).toBeLessThanOrEqual(uncertainty)
+  expect(timeOfDayAheadMs).toBeCloseTo(2999.9)
 })
 
 test('with fewer messages than clients, the last clients have an empty share', () => {

@@ -1,7 +1,7 @@
-// The HTML report is a column of cards. A single result gets tiles with its main figures, and
-// several get a table. Results of a sweep, which repeats a stage of a plan with several values, get
-// their own card. The `html` template leaves out false and undefined, so `a && b` is an optional
-// part.
+// Assembles the HTML report, a column of cards. A single result gets tiles with its main figures,
+// and several results get a table. A result is "swept" if it is part of a sweep, which repeats a
+// stage of a plan file with several values. Swept results have their own card.
+// The `html` template leaves out false and undefined, so `a && b` is an optional part.
 
 import {toJson} from '#core/base/json.ts'
 import {dateTime} from '#core/output/human.ts'
@@ -27,7 +27,7 @@ import {
 } from './tables.ts'
 
 /** The page loads nothing and has no scripts. */
-const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
+const CONTENT_SECURITY_POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
 
 /**
  * Renders one result or several as a single page, which also contains the results as JSON.
@@ -55,7 +55,7 @@ export function toHtml(
 
   return String(html`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
+<meta http-equiv="Content-Security-Policy" content="${CONTENT_SECURITY_POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
 <body><main>
 <header><div class="eyebrow">nats bench${onlyResult?.name && ` · ${onlyResult.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${settingsList(sharedSettings)}</header>
 ${assertionCards(shown, assertions)}${failuresCard(shown)}${!onlyResult && sweepCards(shown)}${highestRateCard(charted)}
@@ -69,13 +69,13 @@ ${shown.map((entry) => detailCards(entry, onlyResult ? undefined : sharedSetting
 }
 
 function resultsCard(shown: ShownResult[]): Markup {
-  // Each result is compared with its base, which is the first result of its group.
+  // Each result is compared with its `base`: the first result, or the first of its name or kind.
   const bases = new Set(shown.map(({base}) => base))
   const commonBase = bases.size === 1 ? shown.find(({result}) => bases.has(result)) : undefined
-  const ratios = commonBase
+  const ratioNote = commonBase
     ? `Ratios compare with ${commonBase.label}.`
     : 'Ratios compare with the first result of the same name or kind.'
-  return html`<section class="card"><h2>Results</h2><p>${ratios}</p>${resultTable(shown)}</section>`
+  return html`<section class="card"><h2>Results</h2><p>${ratioNote}</p>${resultTable(shown)}</section>`
 }
 
 const toBase64Json = (results: BenchmarkResult[]) =>
@@ -98,32 +98,32 @@ function warningsCard(all: string[]): Markup | undefined {
 
 /** The steps of --find-rate: a table for each result, and a chart of those that are not swept. */
 function stepsCard(shown: ShownResult[]): Markup | undefined {
-  const searches = shown.filter(({result}) => result.steps?.length)
-  if (searches.length === 0) return undefined
+  const withSteps = shown.filter(({result}) => result.steps?.length)
+  if (withSteps.length === 0) return undefined
 
-  const drawn = searches.filter(({result}) => shown.length === 1 || !isSwept(result))
-  const chart = stepChart(drawn)
+  const charted = withSteps.filter(({result}) => shown.length === 1 || !isSwept(result))
+  const chart = stepChart(charted)
   const markers = html`<li>● passed</li><li>✕ failed</li>`
-  const tables = searches.map((entry) => stepTable(entry, shown.length === 1))
-  if (drawn.length === 0) return html`<section class="card"><h2>Steps</h2>${tables}</section>`
-  return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(shown.length > 1 ? drawn : [], markers)}${chart}${tables}</section>`
+  const tables = withSteps.map((entry) => stepTable(entry, shown.length === 1))
+  if (charted.length === 0) return html`<section class="card"><h2>Steps</h2>${tables}</section>`
+  return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(shown.length > 1 ? charted : [], markers)}${chart}${tables}</section>`
 }
 
 function latencyTimeCard(shown: ShownResult[]): Markup | undefined {
   const chart = latencyTimeChart(shown)
   if (!chart) return undefined
 
-  const drawn = shown.filter(({result}) => medianRun(result)?.run.latency_timeline)
-  const hasRuns = drawn.some(({result}) => result.runs.length > 1)
-  return html`<section class="card"><h2>Latency over time</h2><p>P50 and P99 of the messages that were answered in each interval${hasRuns && ' of the run with the median rate'}, on a logarithmic axis. A gap means that none was answered.</p>${percentileLegend(shown.length > 1 ? drawn : [])}${chart}</section>`
+  const charted = shown.filter(({result}) => medianRun(result)?.run.latency_timeline)
+  const hasSeveralRuns = charted.some(({result}) => result.runs.length > 1)
+  return html`<section class="card"><h2>Latency over time</h2><p>P50 and P99 of the messages that were answered in each interval${hasSeveralRuns && ' of the run with the median rate'}, on a logarithmic axis. A gap means that none was answered.</p>${percentileLegend(shown.length > 1 ? charted : [])}${chart}</section>`
 }
 
 /** The number of timeline intervals up to which a chart is not meaningful. */
 const FEW_INTERVALS = 5
 
 function chartCards(shown: ShownResult[]): Markup {
-  const rates = rateChart(shown)
-  const latencies = latencyChart(shown)
+  const rateLines = rateChart(shown)
+  const latencyLines = latencyChart(shown)
   const runs = shown.flatMap(({result}) => result.runs)
   const isShort = runs.every(({timeline}) => timeline.messages.length <= FEW_INTERVALS)
   const latencyKinds = [...new Set(runs.flatMap(({latency}) => latency?.of ?? []))]
@@ -131,34 +131,33 @@ function chartCards(shown: ShownResult[]): Markup {
   const advice = isShort
     ? ' The runs were too short for a meaningful chart; try --duration 10s.'
     : ''
-  const rateNote = rates
+  const rateNote = rateLines
     ? `Mean rate per ${intervalMs} ms.${advice}`
     : 'The runs were too short for a chart.'
   return html`<section class="card"><h2>Messages per second over time</h2>
-<p>${rateNote}</p>${rates && legend(shown)}${rates}</section>
+<p>${rateNote}</p>${rateLines && legend(shown)}${rateLines}</section>
 ${latencyTimeCard(shown)}
-${latencies && html`<section class="card"><h2>Latency by percentile</h2><p>Latency of ${latencyKinds.join(' and ')}, on a logarithmic percentile axis.</p>${legend(shown)}${latencies}${percentileTable(shown)}</section>`}`
+${latencyLines && html`<section class="card"><h2>Latency by percentile</h2><p>Latency of ${latencyKinds.join(' and ')}, on a logarithmic percentile axis.</p>${legend(shown)}${latencyLines}${percentileTable(shown)}</section>`}`
 }
 
 /** Explains the lines: runs of one result, or several results. */
 function legend(shown: ShownResult[]): Markup | undefined {
-  const several = shown.some(({result}) => result.runs.length > 1)
-  const others = several && html`<li><span class="key faint"></span>other runs</li>`
+  const hasSeveralRuns = shown.some(({result}) => result.runs.length > 1)
+  const otherRunsKey = hasSeveralRuns && html`<li><span class="key faint"></span>other runs</li>`
   if (shown.length === 1) {
-    return several
-      ? html`<ul class="legend"><li><span class="c0"><span class="key"></span></span>run with the median rate</li>${others}</ul>`
+    return hasSeveralRuns
+      ? html`<ul class="legend"><li><span class="c0"><span class="key"></span></span>run with the median rate</li>${otherRunsKey}</ul>`
       : undefined
   }
 
-  return html`<ul class="legend">${shown.map(resultKey)}${others}</ul>`
+  return html`<ul class="legend">${shown.map(colorKey)}${otherRunsKey}</ul>`
 }
 
-const resultKey = ({label, color}: ShownResult) =>
+const colorKey = ({label, color}: ShownResult) =>
   html`<li><span class="c${color % COLORS}"><span class="key"></span></span>${label}</li>`
 
-/** @param shown the results that need a colour key; none on the page of a single result */
-const percentileLegend = (shown: ShownResult[], more?: Markup) =>
-  html`<ul class="legend">${shown.map(resultKey)}<li><span class="key"></span>P99</li><li><span class="key dotted"></span>P50</li>${more}</ul>`
+const percentileLegend = (resultsWithColorKey: ShownResult[], moreKeys?: Markup) =>
+  html`<ul class="legend">${resultsWithColorKey.map(colorKey)}<li><span class="key"></span>P99</li><li><span class="key dotted"></span>P50</li>${moreKeys}</ul>`
 
 /**
  * Runs, clients and environment of a result.

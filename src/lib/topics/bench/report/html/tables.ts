@@ -1,3 +1,7 @@
+// The parts of the HTML report that show numbers as text: tables, lists of facts, and the tiles at
+// the top. A figure is a named number of a result, such as `rate` or `p99`. With --repeat, a result
+// has several runs, and the tables of percentiles and clients show the run with the median rate.
+
 import {toJson} from '#core/base/json.ts'
 import {bytes, counted, formatNumber} from '#core/output/human.ts'
 import type {Totals} from '../../measure/tally.ts'
@@ -21,7 +25,7 @@ import {html, type Markup} from './markup.ts'
 
 const MAX_CLIENTS = 200
 const PERCENTILES = [50, 75, 90, 95, 99, 99.9, 99.99, 99.999]
-/** The counts on the tile of faults. The first one that is not 0 becomes its large number. */
+/** The tile of faults shows the first of these that is not 0 in large digits, then the rest. */
 const FAULTS_BY_SEVERITY: FigureName[] = [
   'errors',
   'lost',
@@ -34,7 +38,7 @@ const FAULTS_BY_SEVERITY: FigureName[] = [
   'retries',
   'reconnects',
 ]
-const COLUMNS: FigureName[] = [
+const RESULT_COLUMNS: FigureName[] = [
   ...(['rate', 'byte_rate', 'p50', 'p90', 'p99', 'p999', 'max'] as const),
   ...([...FAILURES, 'duplicates', 'redelivered', 'backlog'] as const),
   ...(['out_of_order', 'unknown', 'ack_pause', 'delivery_pause'] as const),
@@ -54,15 +58,15 @@ const formatSeconds = (run: Run) => formatCell('seconds', run.seconds)
 
 export function percentileTable(shown: ShownResult[]): Markup {
   const rows = shown.flatMap(({result, label}) => {
-    const measured = medianRun(result)?.run.latency
-    if (!measured) return []
+    const latency = medianRun(result)?.run.latency
+    if (!latency) return []
 
-    const {count, min, max} = measured
-    const at = createPercentileReader(measured)
+    const {count, min, max} = latency
+    const readPercentile = createPercentileReader(latency)
     // P99 needs 100 samples. The 1e-6 makes up for rounding errors, as in 100 - 99.9.
     const hasSamples = (percentile: number) => count >= 100 / (100 - percentile) - 1e-6
     const values = PERCENTILES.map((percentile) =>
-      hasSamples(percentile) ? formatLatency(at(percentile)) : '',
+      hasSamples(percentile) ? formatLatency(readPercentile(percentile)) : '',
     )
     return [[label, formatNumber(count), formatLatency(min), ...values, formatLatency(max)]]
   })
@@ -80,7 +84,7 @@ export function percentileTable(shown: ShownResult[]): Markup {
 /** The steps of --find-rate; undefined without any. */
 export function stepTable(
   {result: {steps = []}, label}: ShownResult,
-  isOnly: boolean,
+  isOnlyResult: boolean,
 ): Markup | undefined {
   if (steps.length === 0) return undefined
 
@@ -94,7 +98,7 @@ export function stepTable(
     describeOutcome(step),
   ])
   const head = ['Step', 'Target Rate', 'Messages/s', 'Seconds', 'P50', 'P99', 'Outcome']
-  const title = isOnly ? 'Steps' : `Steps of ${label}`
+  const title = isOnlyResult ? 'Steps' : `Steps of ${label}`
   return html`<details class="steps"><summary>${title}</summary>${table(title, head, rows)}</details>`
 }
 
@@ -124,8 +128,8 @@ export function clientTable(result: BenchmarkResult): Markup | undefined {
   const totals = listGroups(result.plan, run).map(({role, totals}) =>
     row('All', `${role}s`, '', totals),
   )
-  const more = run.clients.length - MAX_CLIENTS
-  return html`${table('Clients', head, [...rows, ...totals], totals.length)}${more > 0 && html`<p>${formatNumber(more)} more clients are listed in the JSON result.</p>`}`
+  const omittedClients = run.clients.length - MAX_CLIENTS
+  return html`${table('Clients', head, [...rows, ...totals], totals.length)}${omittedClients > 0 && html`<p>${formatNumber(omittedClients)} more clients are listed in the JSON result.</p>`}`
 }
 
 const definitionList = (entries: Record<string, string | number | undefined>): Markup =>
@@ -153,14 +157,14 @@ export function environmentDetails({
   }
 
   const agentLists = agents?.map(
-    ({host, lost, late, clock_offset: offset, uncertainty, clients, environment: own}) => {
+    ({host, lost, late, clock_offset: offset, uncertainty, clients, environment: machine}) => {
       const agentFacts = {
         Clients: clients.join(', '),
         Clock: `${Math.abs(offset).toFixed(1)} ms ${offset < 0 ? 'behind' : 'ahead'}`,
         'Clock uncertainty': `±${uncertainty.toFixed(3)} ms`,
         'Late start': late === undefined ? undefined : `${late.toFixed(1)} ms`,
         Lost: lost,
-        ...listMachineFacts(own),
+        ...listMachineFacts(machine),
       }
       return html`<h3>Agent ${host}</h3>${definitionList(agentFacts)}`
     },
@@ -202,8 +206,8 @@ export function headlineTiles(result: BenchmarkResult): Markup {
       ? `${formatRate(rates.min)} to ${formatRate(rates.max)} in ${runs.length} runs`
       : singleRunNote
 
-  const wanted = runs[0]?.wanted_rate ?? result.plan.rate
-  const target = wanted ? `, with --rate ${formatNumber(wanted)}` : ''
+  const targetRate = runs[0]?.wanted_rate ?? result.plan.rate
+  const targetNote = targetRate ? `, with --rate ${formatNumber(targetRate)}` : ''
 
   const latencyTile = (name: FigureName, title: string) => {
     const measured = summarizeFigure(result, name)
@@ -218,7 +222,7 @@ export function headlineTiles(result: BenchmarkResult): Markup {
   const backlog = summarizeFigure(result, 'backlog')
   const [size = '', unit = ''] = bytes(summarizeFigure(result, 'byte_rate')?.value ?? 0).split(' ')
   return html`<section class="tiles" aria-label="Headline figures">
-${tile({title: 'Messages per second', amount: formatRate(rates.median), note: rateNote && rateNote + target, tileClass: 'main'})}
+${tile({title: 'Messages per second', amount: formatRate(rates.median), note: rateNote && rateNote + targetNote, tileClass: 'main'})}
 ${tile({title: 'Bytes per second', amount: size, unit, note: 'including headers'})}
 ${latencyTile('p50', 'P50 latency')}${latencyTile('p99', 'P99 latency')}${backlog && tile({title: 'Backlog', amount: formatNumber(backlog.value), note: 'at the end'})}${faultTile(result)}
 </section>`
@@ -242,18 +246,18 @@ function faultTile(result: BenchmarkResult): Markup {
     name,
     count: summarizeFigure(result, name)?.value ?? 0,
   })).filter(({count}) => count > 0)
-  const [first, ...others] = faults
-  const hasLoss = !isUnmeasuredLoss(result, 'lost')
-  const title = hasLoss ? 'Errors and losses' : 'Errors'
-  const describe = (details: string[]) =>
-    [...details, ...(hasLoss ? [] : [`loss ${NOT_MEASURED}`])].join(', ')
-  if (!first) return tile({title, amount: 'none', note: describe(['no retries or reconnects'])})
+  const [worst, ...others] = faults
+  const isLossMeasured = !isUnmeasuredLoss(result, 'lost')
+  const title = isLossMeasured ? 'Errors and losses' : 'Errors'
+  const toNote = (details: string[]) =>
+    [...details, ...(isLossMeasured ? [] : [`loss ${NOT_MEASURED}`])].join(', ')
+  if (!worst) return tile({title, amount: 'none', note: toNote(['no retries or reconnects'])})
 
-  const note = describe(
+  const note = toNote(
     others.map(({name, count}) => `${formatNumber(count)} ${name.replaceAll('_', ' ')}`),
   )
-  const unit = first.name.replaceAll('_', ' ')
-  return tile({title, amount: formatNumber(first.count), unit, note, amountClass: 'bad'})
+  const unit = worst.name.replaceAll('_', ' ')
+  return tile({title, amount: formatNumber(worst.count), unit, note, amountClass: 'bad'})
 }
 
 /** A row. The first cell is its head. */
@@ -274,9 +278,9 @@ const listHeads = (columns: FigureName[]) => columns.map((name) => getFigure(nam
 
 export function resultTable(shown: ShownResult[]): Markup {
   const runs = shown.flatMap(({result}) => result.runs)
-  const measured = selectColumns(runs, COLUMNS)
+  const measured = selectColumns(runs, RESULT_COLUMNS)
   // `lost` is always shown, to tell a loss of 0 from one that was not measured.
-  const columns = COLUMNS.filter((name) => name === 'lost' || measured.includes(name))
+  const columns = RESULT_COLUMNS.filter((name) => name === 'lost' || measured.includes(name))
   const rows = shown.map(({result, label, color, base: baseResult}) => [
     html`<span class="c${color % COLORS}"><span class="key"></span></span>${label}`,
     ...columns.map((name) => {
@@ -297,20 +301,24 @@ export function resultTable(shown: ShownResult[]): Markup {
 }
 
 export function runTable(result: BenchmarkResult): Markup {
-  const columns = selectColumns(result.runs, COLUMNS)
-  const median = medianRun(result)?.index
+  const columns = selectColumns(result.runs, RESULT_COLUMNS)
+  const medianIndex = medianRun(result)?.index
   // The row of a run is the summary of a result that has only this run.
-  const cells = (one: BenchmarkResult) =>
-    columns.map((name) => formatCell(name, summarizeFigure(one, name)?.value))
-  const labelRun = (i: number) => `${i + 1}${i === median ? ' (median rate)' : ''}`
+  const summarize = (summarized: BenchmarkResult) =>
+    columns.map((name) => formatCell(name, summarizeFigure(summarized, name)?.value))
+  const labelRun = (i: number) => `${i + 1}${i === medianIndex ? ' (median rate)' : ''}`
   const rows = result.runs.map(
-    (run: Run, i): Cells => [labelRun(i), formatSeconds(run), ...cells({...result, runs: [run]})],
+    (run: Run, i): Cells => [
+      labelRun(i),
+      formatSeconds(run),
+      ...summarize({...result, runs: [run]}),
+    ],
   )
 
   return table(
     'Runs',
     ['Run', 'Seconds', ...listHeads(columns)],
-    [...rows, ['All', '', ...cells(result)]],
+    [...rows, ['All', '', ...summarize(result)]],
     1,
   )
 }

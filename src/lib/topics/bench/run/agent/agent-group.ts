@@ -1,9 +1,9 @@
-// An agent is a process on another machine that runs clients for this command, the coordinator. An
-// AgentGroup is the coordinator's side of one job: it sends orders, and waits for their answers.
-// The orders are `gather` (connect the clients), then for each run `arm` (prepare it) and `run`,
-// and at last `close`. Clocks are compared around each run, so that all agents start together.
-// During a run, `conclude` tells subscribers how many messages were published, and `stop` ends it
-// early.
+// An agent is a process on another machine that runs clients for this command, the coordinator. A
+// job is the part of one benchmark that one agent runs. An AgentGroup is the coordinator's side of
+// a job: it sends orders, and waits for their answers. The orders are `gather` (connect the
+// clients), then for each run `arm` (prepare it) and `run`, and at last `close`. During a run,
+// `conclude` tells subscribers how many messages were published, and `stop` ends the run early.
+// Clocks are compared before each run, so that all agents start together.
 
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -38,19 +38,20 @@ const HANDLED_BY_REMOTE_GROUP = [
 ]
 
 export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
+  /** For the result. The comparisons of clocks, the reports and a loss of the agent update it. */
   readonly agent: AgentFacts
-  /** The milliseconds that an order needs at most: twice the slowest round trip, as a margin. */
-  lead = 0
+  /** Twice the slowest round trip of the last `synchronize`, to have a margin. */
+  maxOrderDelayMs = 0
   private readonly onLost: AgentEvents['lost']
   private readonly channel: Channel
-  /** The messages of each client, which the engine watches. `progress` and `report` set them. */
-  private readonly counters: Float64Array
-  /** How far the coordinator's monotonic clock is ahead of the agent's, in milliseconds. */
-  private shift = 0
-  private isStopped = false
+  /** Memory that the engine watches for progress. The agent's `progress` and `report` set it. */
+  private readonly messagesByClient: Float64Array
+  /** How far the coordinator's monotonic clock is ahead of the agent's. */
+  private coordinatorAheadMs = 0
+  private isRunStopped = false
 
   private constructor(
-    job: string,
+    jobId: string,
     agent: AcceptedAgent,
     groupOptions: GroupOptions,
     options: AgentGroupOptions,
@@ -63,12 +64,19 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
       reporter: events.reporter.withPrefix(`Agent ${host}: `),
     })
 
-    const clients = members.map(({client}) => client + 1)
-    this.agent = {host, id, clock_offset: 0, uncertainty: 0, clients, environment}
+    const clientNumbersFromOne = members.map(({client}) => client + 1)
+    this.agent = {
+      host,
+      id,
+      clock_offset: 0,
+      uncertainty: 0,
+      clients: clientNumbersFromOne,
+      environment,
+    }
     this.onLost = events.lost
-    this.counters = new Float64Array(counters)
+    this.messagesByClient = new Float64Array(counters)
 
-    const {agent: to, coordinator: from} = jobSubjects(job, id)
+    const {agent: to, coordinator: from} = jobSubjects(jobId, id)
     const receive = (message: unknown) => this.receive(message as FromAgent)
     this.channel = new Channel(
       connection,
@@ -83,12 +91,12 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
    * @throws CliError if the agent fails or is lost; the reason of the signal
    */
   static async start(
-    job: string,
+    jobId: string,
     agent: AcceptedAgent,
     groupOptions: GroupOptions,
     options: AgentGroupOptions,
   ) {
-    const group = new AgentGroup(job, agent, groupOptions, options)
+    const group = new AgentGroup(jobId, agent, groupOptions, options)
     const {signal} = options
     const interrupt = () => group.fail(signal.reason)
     signal.addEventListener('abort', interrupt)
@@ -118,7 +126,7 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
 
   /** @param message any JSON that has arrived, even null */
   private receive(message: FromAgent): void {
-    const {agent, counters, members} = this
+    const {agent, messagesByClient, members} = this
     if (message?.say === 'broken') {
       const {message: text, hint, exitCode} = message.why
       this.channel.close()
@@ -127,12 +135,12 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
       this.markLost(message.why)
     } else if (message?.say === 'progress') {
       members.forEach(({client}, i) => {
-        counters[client] = Number(message.messages[i])
+        messagesByClient[client] = Number(message.messages[i])
       })
     } else if (HANDLED_BY_REMOTE_GROUP.includes(message?.say)) {
       if (message.say === 'ready') agent.environment.threads = message.threads
       if (message.say === 'report') {
-        for (const {client, messages} of message.report.clients) counters[client] = messages
+        for (const {client, messages} of message.report.clients) messagesByClient[client] = messages
         if (message.late > 0) agent.late = Math.max(agent.late ?? 0, message.late)
       }
       if (message.say === 'closed') this.channel.close()
@@ -165,29 +173,28 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   }
 
   async prepare({number}: RunOrder): Promise<void> {
-    this.isStopped = false
+    this.isRunStopped = false
     await this.unlessLost(async () => {
       await this.synchronize()
-      await this.waitForAnswer('armed', {say: 'arm', number, shift: this.shift})
+      await this.waitForAnswer('armed', {say: 'arm', number, shift: this.coordinatorAheadMs})
     })
   }
 
   private async synchronize(): Promise<void> {
-    const {offset, uncertainty, timeOffset, slowest} = await this.compareClocks()
-    // `offset` is how far the agent is ahead, and `shift` is the opposite.
-    this.shift = -offset
-    this.lead = 2 * slowest
+    const {agentAheadMs, uncertainty, timeOfDayAheadMs, slowestMs} = await this.compareClocks()
+    this.coordinatorAheadMs = -agentAheadMs
+    this.maxOrderDelayMs = 2 * slowestMs
     // The time of day is only shown to the user. Runs are timed with the monotonic clock.
-    this.agent.clock_offset = timeOffset
+    this.agent.clock_offset = timeOfDayAheadMs
     this.agent.uncertainty = Math.max(this.agent.uncertainty, uncertainty)
   }
 
   private async compareClocks() {
-    const rounds: Round[] = []
+    const rounds: ClockRoundTrip[] = []
     while (rounds.length < ROUND_TRIPS) {
-      const sent = {clock: machineClock(), time: Date.now()}
-      const there = await this.waitForAnswer<Times>('clock', {say: 'clock'})
-      rounds.push({sent, there, back: {clock: machineClock(), time: Date.now()}})
+      const before = {clock: machineClock(), time: Date.now()}
+      const remote = await this.waitForAnswer<Times>('clock', {say: 'clock'})
+      rounds.push({before, remote, after: {clock: machineClock(), time: Date.now()}})
     }
     return estimateClockOffset(rounds)
   }
@@ -199,10 +206,10 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
     if (!answer) return {clients: [], load: {utilization: 0, delay_p99: 0}}
 
     // Clocks drift during a run, which adds to the uncertainty.
-    if (!this.isStopped) {
+    if (!this.isRunStopped) {
       await this.unlessLost(async () => {
-        const {offset, uncertainty} = await this.compareClocks()
-        const drift = Math.abs(offset + this.shift)
+        const {agentAheadMs, uncertainty} = await this.compareClocks()
+        const drift = Math.abs(agentAheadMs + this.coordinatorAheadMs)
         this.agent.uncertainty = Math.max(this.agent.uncertainty, uncertainty + drift)
       })
     }
@@ -215,7 +222,7 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   }
 
   stop(): void {
-    this.isStopped = true
+    this.isRunStopped = true
     this.send({say: 'stop'})
   }
 
@@ -224,11 +231,11 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   }
 }
 
-/** The clock of a machine (clock.ts) and its time of day, in milliseconds. */
+/** The monotonic clock of a machine (`machineClock`) and its time of day, in milliseconds. */
 type Times = {clock: number; time: number}
 
-/** A request for the time, with the local times before and after it. */
-type Round = {sent: Times; there: Times; back: Times}
+/** The times that the agent has answered, and the local times before and after the request. */
+type ClockRoundTrip = {before: Times; remote: Times; after: Times}
 
 /**
  * Compares two clocks like NTP (RFC 5905, section 8): on average, the other side answers in the
@@ -237,21 +244,18 @@ type Round = {sent: Times; there: Times; back: Times}
  *
  * @param rounds at least one; all results are in milliseconds
  */
-export function estimateClockOffset(rounds: Round[]) {
-  const trip = ({sent, back}: Round) => back.clock - sent.clock
-  const best = rounds.reduce((one, other) => (trip(other) < trip(one) ? other : one))
-  const ahead = ({sent, there, back}: Round, of: keyof Times) =>
-    there[of] - (sent[of] + back[of]) / 2
-  const timesAhead = rounds.map((round) => ahead(round, 'time')).sort((a, b) => a - b)
+export function estimateClockOffset(rounds: ClockRoundTrip[]) {
+  const roundTripMs = ({before, after}: ClockRoundTrip) => after.clock - before.clock
+  const best = rounds.reduce((one, other) => (roundTripMs(other) < roundTripMs(one) ? other : one))
+  const estimateAhead = ({before, remote, after}: ClockRoundTrip, of: keyof Times) =>
+    remote[of] - (before[of] + after[of]) / 2
+  const timesAhead = rounds.map((round) => estimateAhead(round, 'time')).sort((a, b) => a - b)
 
   return {
-    /** How far the other clock is ahead. */
-    offset: ahead(best, 'clock'),
-    uncertainty: trip(best) / 2,
-    /**
-     * How far the other time of day is ahead: the median, because it has only whole milliseconds.
-     */
-    timeOffset: timesAhead[Math.floor(timesAhead.length / 2)]!,
-    slowest: maxOfList(rounds.map(trip)),
+    agentAheadMs: estimateAhead(best, 'clock'),
+    uncertainty: roundTripMs(best) / 2,
+    /** The median of all round trips, because the time of day has only whole milliseconds. */
+    timeOfDayAheadMs: timesAhead[Math.floor(timesAhead.length / 2)]!,
+    slowestMs: maxOfList(rounds.map(roundTripMs)),
   }
 }

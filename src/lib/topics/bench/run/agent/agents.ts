@@ -18,7 +18,10 @@ import {formatRelease, type Offer, PROTOCOL, toOfferedPlan} from './offer.ts'
 
 const RETRY_INTERVAL_MS = 250
 const MAX_AGENTS = 1000
-const EXIT_CODES: {[code: string]: number} = {403: ExitCode.Auth, 409: ExitCode.Conflict}
+const EXIT_CODES_BY_SERVICE_ERROR: {[code: string]: number} = {
+  403: ExitCode.Auth,
+  409: ExitCode.Conflict,
+}
 
 /** A number of agents, or their hosts or IDs. */
 type Selection = number | string[]
@@ -44,19 +47,22 @@ export function parseAgents(text: string): Selection {
   throw invalid(`must be a number of agents from 1 to ${MAX_AGENTS}`)
 }
 
-/** `version` is the version of nats on the agent. */
+/**
+ * `version` is the version of nats on the agent. `job_protocol` is the version of the messages
+ * about jobs, which must equal PROTOCOL. `coordinator` is set while the agent has a job.
+ */
 type FoundAgent = AgentState & {id: string; version: string}
 
 export class Agents {
   private readonly coordinatorId = nuid.next()
   private readonly selection: Selection
-  private readonly count: number
+  private readonly neededCount: number
   private readonly connection: NatsConnection
   private readonly timeout: number
   private readonly signal: AbortSignal
   private readonly version: string
-  private found: Promise<FoundAgent[]> | undefined
-  /** The number of clients in all benchmarks so far. The round-robin continues from there. */
+  private discovery: Promise<FoundAgent[]> | undefined
+  /** The number of clients in all benchmarks so far, which says whose turn the next client is. */
   private distributedClients = 0
 
   /**
@@ -68,7 +74,7 @@ export class Agents {
     options: {connection: NatsConnection; timeout: number; signal: AbortSignal; version: string},
   ) {
     this.selection = selection
-    this.count = typeof selection === 'number' ? selection : selection.length
+    this.neededCount = typeof selection === 'number' ? selection : selection.length
     this.connection = options.connection
     this.timeout = options.timeout
     this.signal = options.signal
@@ -77,9 +83,9 @@ export class Agents {
 
   /** @throws UsageError if there are fewer clients than agents */
   checkClients(clients: number): void {
-    if (clients >= this.count) return
+    if (clients >= this.neededCount) return
     throw new UsageError(
-      `--agents: ${counted(clients, 'client')} cannot be distributed over ${counted(this.count, 'agent')}`,
+      `--agents: ${counted(clients, 'client')} cannot be distributed over ${counted(this.neededCount, 'agent')}`,
       'increase --clients or use fewer agents',
     )
   }
@@ -90,64 +96,66 @@ export class Agents {
    * @throws CliError (Timeout) if there are not enough in time
    */
   find(): Promise<FoundAgent[]> {
-    this.found ??= this.discover()
-    return this.found
+    this.discovery ??= this.discover()
+    return this.discovery
   }
 
   /**
-   * Distributes the clients of a benchmark over the agents, continuing after the previous
-   * benchmark.
+   * Gives the clients of a benchmark to the agents in turn, and connects them. The first one goes
+   * to the agent after the one that got the last client of the previous benchmark.
    *
-   * @param words the flags and the subject
+   * @param commandWords the flags and the subject
    * @throws CliError if an agent refuses (Auth, Conflict), cannot connect, or is lost (Partial)
    */
   async start(
-    words: string[],
+    commandWords: string[],
     groupOptions: GroupOptions,
     events: AgentEvents,
   ): Promise<ClientGroup[]> {
-    const {connection, signal, distributedClients: offset} = this
+    const {connection, signal, distributedClients: earlierClients} = this
     const {members} = groupOptions
     const agents = await this.find()
     this.distributedClients += members.length
 
     const parts = agents.map((agent, agentIndex) => {
-      const agentMembers = members.filter((_, i) => (offset + i) % agents.length === agentIndex)
+      const agentMembers = members.filter(
+        (_, i) => (earlierClients + i) % agents.length === agentIndex,
+      )
       return {agent, part: {...groupOptions, members: agentMembers}}
     })
 
     const agentsWithClients = parts.filter(({part}) => part.members.length > 0)
     return startAll(
       agentsWithClients.map(async ({agent, part}) => {
-        const job = nuid.next()
-        const environment = await this.offer(agent, job, words, part)
-        return AgentGroup.start(job, {...agent, environment}, part, {connection, events, signal})
+        const jobId = nuid.next()
+        const environment = await this.offerJob(agent, jobId, commandWords, part)
+        return AgentGroup.start(jobId, {...agent, environment}, part, {connection, events, signal})
       }),
     )
   }
 
   private async discover(): Promise<FoundAgent[]> {
-    const {count, connection, timeout, signal} = this
+    const {neededCount, connection, timeout, signal} = this
     const answers = new Map<string, FoundAgent>()
     const inbox = createInbox(inboxPrefix(connection))
-    const enough = new AbortController()
+    const enoughFound = new AbortController()
 
     const subscription = connection.subscribe(inbox, {
       callback: (error, message) => {
-        const agent = error ? undefined : readState(message.string())
+        const agent = error ? undefined : parseAgentStatistics(message.string())
         if (agent) answers.set(agent.id, agent)
-        if (this.selectFree([...answers.values()]).length >= count) enough.abort()
+        if (this.selectFree([...answers.values()]).length >= neededCount) enoughFound.abort()
       },
     })
 
     try {
       const end = performance.now() + timeout
-      while (!enough.signal.aborted && performance.now() < end && !signal.aborted) {
+      while (!enoughFound.signal.aborted && performance.now() < end && !signal.aborted) {
         // Unlike PING, the statistics show whether an agent is busy.
         connection.publish(`$SRV.STATS.${AGENT}`, '', {reply: inbox})
         await sleep(
           Math.min(RETRY_INTERVAL_MS, end - performance.now()),
-          AbortSignal.any([enough.signal, signal]),
+          AbortSignal.any([enoughFound.signal, signal]),
         )
       }
     } finally {
@@ -157,7 +165,7 @@ export class Agents {
     if (signal.aborted) throw signal.reason
     const all = [...answers.values()]
     const chosen = this.selectFree(all)
-    if (chosen.length >= count) return chosen.slice(0, count)
+    if (chosen.length >= neededCount) return chosen.slice(0, neededCount)
     throw this.createNotEnoughError(all)
   }
 
@@ -175,20 +183,22 @@ export class Agents {
   }
 
   private createNotEnoughError(all: FoundAgent[]): CliError {
-    const {selection, count, timeout, version} = this
+    const {selection, neededCount, timeout, version} = this
     const sorted = all.toSorted((a, b) => (a.host < b.host ? -1 : 1))
-    const free = sorted.filter(this.isFree).map(({host}) => host)
+    const freeHosts = sorted.filter(this.isFree).map(({host}) => host)
     const hasSameProtocol = ({job_protocol: protocol}: FoundAgent) => protocol === PROTOCOL
 
     const describeUnavailable = (agent: FoundAgent) =>
       hasSameProtocol(agent)
         ? `${agent.host} is busy`
         : `${agent.host} has ${describeAgentRelease(agent)}, not ${formatRelease(version, PROTOCOL)}`
-    const others = sorted.filter((agent) => !this.isFree(agent)).map(describeUnavailable)
+    const unavailable = sorted.filter((agent) => !this.isFree(agent)).map(describeUnavailable)
 
-    const found = [free.join(', ') || 'none', ...others].join('; ')
+    const found = [freeHosts.join(', ') || 'none', ...unavailable].join('; ')
     const wanted =
-      typeof selection === 'number' ? counted(count, 'agent') : `agents ${selection.join(', ')}`
+      typeof selection === 'number'
+        ? counted(neededCount, 'agent')
+        : `agents ${selection.join(', ')}`
     return new CliError(`${wanted} needed; found within ${goDuration(timeout)}: ${found}`, {
       exitCode: ExitCode.Timeout,
       hint: sorted.every(hasSameProtocol)
@@ -198,22 +208,22 @@ export class Agents {
   }
 
   /** Offers a job to an agent. Returns the environment of the agent if it accepts. */
-  private async offer(
+  private async offerJob(
     {id, host}: FoundAgent,
-    job: string,
-    words: string[],
-    part: GroupOptions,
+    jobId: string,
+    commandWords: string[],
+    groupOptions: GroupOptions,
   ): Promise<Environment> {
     const {connection, coordinatorId: coordinator, timeout, version} = this
-    const {plan, payload, members} = part
+    const {plan, payload, members} = groupOptions
     const offer: Offer = {
       protocol: PROTOCOL,
       version,
-      job,
+      job: jobId,
       coordinator,
       host: hostname(),
       kind: plan.kind,
-      words,
+      words: commandWords,
       payload: payload?.length,
       plan: toOfferedPlan(plan),
       clients: members.map(({client}) => client),
@@ -230,12 +240,12 @@ export class Agents {
     const code = headers?.get('Nats-Service-Error-Code')
     if (!headers || !code) return parsePlainJson(answer.string()) as Environment
     throw new CliError(`agent ${host} refuses: ${headers.get('Nats-Service-Error')}`, {
-      exitCode: EXIT_CODES[code],
+      exitCode: EXIT_CODES_BY_SERVICE_ERROR[code],
     })
   }
 }
 
-/** Agents of version 0.1.0 send only `protocol`. For later ones, that field is a constant. */
+/** Agents of version 0.1.0 send no `job_protocol`, and have that number in `protocol`. */
 const describeAgentRelease = ({
   version,
   protocol,
@@ -249,8 +259,8 @@ type ServiceStatistics = {
   endpoints: [{data: AgentState}]
 }
 
-/** Reads the service statistics of an agent. Returns undefined for other services. */
-function readState(text: string): FoundAgent | undefined {
+/** Returns undefined if the text is not the service statistics of an agent. */
+function parseAgentStatistics(text: string): FoundAgent | undefined {
   try {
     const {id, name, version, endpoints} = parseJson(text) as ServiceStatistics
     const state = endpoints[0].data

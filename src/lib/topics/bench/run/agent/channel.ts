@@ -1,3 +1,9 @@
+// The connection between a coordinator (the command with --agents) and an agent, for one job. The
+// end of the file has its subjects, and the JSON messages that both sides send.
+// A JSON message is split into pieces that fit the maximum payload. Each NATS message is a frame:
+// the line `NUMBER KIND`, and then the piece. Core NATS can lose frames during a reconnect, so
+// pieces are numbered from 1. A heartbeat repeats the last number, which reveals a loss at once.
+
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {describeError, type ErrorDescription, ExitCode} from '#core/base/errors.ts'
 import {parseJson, toJson} from '#core/base/json.ts'
@@ -6,30 +12,28 @@ import type {GroupReport} from '../../result/totals.ts'
 import type {WorkloadFacts} from '../../workload/workload.ts'
 import type {EventMessage} from '../remote-group.ts'
 
-const BEAT_MS = 500
-/**
- * After this many own heartbeats without a message, a side asks the server whether the other side
- * is connected.
- */
-const SILENT_BEATS = 6
+const HEARTBEAT_MS = 500
+/** After this many heartbeats without a frame, `probe` asks whether the other side exists. */
+const PROBE_AFTER_BEATS = 6
 /**
  * After this many heartbeats, the other side counts as lost even if the server says that it is
  * connected: it hangs, or the server has not noticed yet that it is gone.
  */
-const LOST_BEATS = 30
-/** Space for the number and kind of a piece, in bytes. */
+const LOST_AFTER_BEATS = 30
+/** Space for the first line of a frame. */
 const HEAD_BYTES = 64
 /** Maximum length of a message: the largest payload file as base64. */
-const MAX_BYTES = 96 * 1024 * 1024
+const MAX_MESSAGE_BYTES = 96 * 1024 * 1024
 
+/** The kinds of frames: a heartbeat, a piece that others follow, and the end of a message. */
 const BEAT = 'beat'
 const PIECE = 'piece'
-const LAST = 'last'
+const LAST_PIECE = 'last'
 
-const frame = (number: number, kind: string, bytes: Uint8Array = new Uint8Array()) =>
+const encodeFrame = (number: number, kind: string, bytes: Uint8Array = new Uint8Array()) =>
   Buffer.concat([Buffer.from(`${number} ${kind}\n`), bytes])
 
-const noHeartbeat = (beats: number) => `no heartbeat for ${goDuration(beats * BEAT_MS)}`
+const noHeartbeat = (beats: number) => `no heartbeat for ${goDuration(beats * HEARTBEAT_MS)}`
 
 type ChannelEvents = {
   /** Receives any JSON. An error closes the channel. */
@@ -38,50 +42,47 @@ type ChannelEvents = {
   lost(why: string): void
 }
 
-/**
- * Carries the JSON messages between a coordinator and an agent about one job, split into pieces if
- * necessary. Core NATS can lose messages during a reconnect, so all are numbered. Heartbeats
- * contain the last number, which reveals losses at once.
- */
+/** One side of the connection. It closes itself when a frame or the other side is lost. */
 export class Channel {
   private readonly connection: NatsConnection
-  private readonly to: string
+  private readonly sendSubject: string
   private readonly events: ChannelEvents
   private readonly timer: NodeJS.Timeout
   private readonly unsubscribe: () => void
-  private sent = 0
-  private received = 0
-  private silentBeats = 0
-  private pieces: Uint8Array[] = []
-  private length = 0
+  private sentPieces = 0
+  private receivedPieces = 0
+  private beatsSinceLastFrame = 0
+  /** The pieces of the message that has not arrived completely, and their total size. */
+  private incomingPieces: Uint8Array[] = []
+  private incomingBytes = 0
   private isClosed = false
 
-  /** @param subjects for sending and receiving */
+  /** @param subjects this side publishes on `to`, and subscribes to `from` */
   constructor(
     connection: NatsConnection,
     subjects: {to: string; from: string},
     events: ChannelEvents,
   ) {
     this.connection = connection
-    this.to = subjects.to
+    this.sendSubject = subjects.to
     this.events = events
     const subscription = connection.subscribe(subjects.from, {
-      callback: (error, message) => (error ? this.fail(error) : this.receive(message)),
+      callback: (error, message) => (error ? this.closeOnError(error) : this.receive(message)),
     })
     this.unsubscribe = () => subscription.unsubscribe()
-    this.timer = setInterval(() => this.beat(), BEAT_MS)
+    this.timer = setInterval(() => this.sendHeartbeat(), HEARTBEAT_MS)
   }
 
   send(message: object): void {
     if (this.isClosed) return
 
     const bytes = Buffer.from(toJson(message))
-    const most = this.connection.info!.max_payload - HEAD_BYTES
-    for (let at = 0; at < bytes.length; at += most) {
+    const maxPieceBytes = this.connection.info!.max_payload - HEAD_BYTES
+    for (let at = 0; at < bytes.length; at += maxPieceBytes) {
       this.publish(
-        ++this.sent,
-        at + most < bytes.length ? PIECE : LAST,
-        bytes.subarray(at, at + most),
+        ++this.sentPieces,
+        at + maxPieceBytes < bytes.length ? PIECE : LAST_PIECE,
+        bytes.subarray(at, at + maxPieceBytes),
       )
     }
   }
@@ -95,31 +96,33 @@ export class Channel {
 
   private publish(number: number, kind: string, bytes?: Uint8Array): void {
     try {
-      this.connection.publish(this.to, frame(number, kind, bytes))
+      this.connection.publish(this.sendSubject, encodeFrame(number, kind, bytes))
     } catch (error) {
-      this.fail(error)
+      this.closeOnError(error)
     }
   }
 
   /**
-   * Sends a heartbeat. Silence is measured in own heartbeats instead of time, because messages may
-   * be waiting unread after this process was suspended.
+   * Also detects that the other side is gone. Its silence is measured in the heartbeats of this
+   * side instead of time, because frames may be waiting unread after this process was suspended.
    */
-  private beat(): void {
-    this.silentBeats++
-    if (this.silentBeats > LOST_BEATS) this.lose(noHeartbeat(LOST_BEATS))
-    else if (this.silentBeats > SILENT_BEATS) void this.probe()
-    else this.publish(this.sent, BEAT)
+  private sendHeartbeat(): void {
+    this.beatsSinceLastFrame++
+    if (this.beatsSinceLastFrame > LOST_AFTER_BEATS) this.closeAsLost(noHeartbeat(LOST_AFTER_BEATS))
+    else if (this.beatsSinceLastFrame > PROBE_AFTER_BEATS) void this.probe()
+    else this.publish(this.sentPieces, BEAT)
   }
 
   /** Sends a heartbeat as a request: the server answers at once if there is no subscriber. */
   private async probe(): Promise<void> {
     try {
-      await this.connection.request(this.to, frame(this.sent, BEAT), {timeout: BEAT_MS})
+      await this.connection.request(this.sendSubject, encodeFrame(this.sentPieces, BEAT), {
+        timeout: HEARTBEAT_MS,
+      })
     } catch (error) {
       const {exitCode} = describeError(error)
-      if (exitCode === ExitCode.NoResponders && this.silentBeats > SILENT_BEATS) {
-        this.lose(noHeartbeat(SILENT_BEATS))
+      if (exitCode === ExitCode.NoResponders && this.beatsSinceLastFrame > PROBE_AFTER_BEATS) {
+        this.closeAsLost(noHeartbeat(PROBE_AFTER_BEATS))
       }
     }
   }
@@ -127,40 +130,41 @@ export class Channel {
   private receive({data}: Msg): void {
     if (this.isClosed) return
 
-    this.silentBeats = 0
-    const end = data.indexOf(10)
-    const head = Buffer.from(data.subarray(0, Math.max(0, end))).toString('latin1')
+    this.beatsSinceLastFrame = 0
+    const headEnd = data.indexOf(10)
+    const head = Buffer.from(data.subarray(0, Math.max(0, headEnd))).toString('latin1')
 
     const [number, kind] = head.split(' ')
-    const expected = kind === BEAT ? this.received : this.received + 1
-    if (kind !== BEAT && kind !== PIECE && kind !== LAST) this.lose('a control message is invalid')
-    else if (Number(number) !== expected) this.lose('a control message was lost')
-    else if (kind !== BEAT) this.add(data.subarray(end + 1), kind === LAST)
+    const expected = kind === BEAT ? this.receivedPieces : this.receivedPieces + 1
+    if (kind !== BEAT && kind !== PIECE && kind !== LAST_PIECE) {
+      this.closeAsLost('a control message is invalid')
+    } else if (Number(number) !== expected) this.closeAsLost('a control message was lost')
+    else if (kind !== BEAT) this.addPiece(data.subarray(headEnd + 1), kind === LAST_PIECE)
   }
 
-  private add(piece: Uint8Array, isLast: boolean): void {
-    this.received++
-    this.length += piece.length
-    this.pieces.push(piece)
-    if (this.length > MAX_BYTES) this.lose('a control message is too long')
+  private addPiece(piece: Uint8Array, isLast: boolean): void {
+    this.receivedPieces++
+    this.incomingBytes += piece.length
+    this.incomingPieces.push(piece)
+    if (this.incomingBytes > MAX_MESSAGE_BYTES) this.closeAsLost('a control message is too long')
     if (!isLast || this.isClosed) return
 
-    const bytes = Buffer.concat(this.pieces)
-    this.pieces = []
-    this.length = 0
+    const bytes = Buffer.concat(this.incomingPieces)
+    this.incomingPieces = []
+    this.incomingBytes = 0
 
     try {
       this.events.message(parseJson(bytes.toString()))
     } catch (error) {
-      this.fail(error)
+      this.closeOnError(error)
     }
   }
 
-  private fail(error: unknown): void {
-    this.lose(describeError(error).message)
+  private closeOnError(error: unknown): void {
+    this.closeAsLost(describeError(error).message)
   }
 
-  private lose(why: string): void {
+  private closeAsLost(why: string): void {
     if (this.isClosed) return
     this.close()
     this.events.lost(why)

@@ -1,4 +1,5 @@
-// The agent's side of one benchmark. It follows the orders of the coordinator:
+// A job is the part of a benchmark that an agent runs. The agent follows the orders of the
+// coordinator, which is the command with --agents:
 //   gather    connect the clients, and answer `ready`
 //   arm       prepare a run, and answer `armed`
 //   run       do the run, and answer `report`; `conclude` and `stop` can arrive meanwhile
@@ -24,7 +25,7 @@ import {checkFacts, type Offer} from './offer.ts'
 
 const PROGRESS_MS = 100
 /** Maximum time for clients to stop; they normally need less. */
-const STOP_MS = 5000
+const MAX_STOP_MS = 5000
 
 export type JobOptions = {
   control: NatsConnection
@@ -39,16 +40,18 @@ export type JobOptions = {
  */
 export type JobEnd = {why?: string; messages: number}
 
-/** An agent's part in one benchmark, which the coordinator controls. */
 export class AgentJob {
   readonly ended = deferred<JobEnd>()
   private readonly options: JobOptions
   private readonly channel: Channel
   /** The size of the file of --payload. */
-  private readonly payloadSize: number | undefined
+  private readonly announcedPayloadSize: number | undefined
   private readonly groupOptions: GroupOptions
-  /** Set by `gather`. `groups` stays empty until this has resolved. */
-  private starting: Promise<ClientGroup[]> | undefined
+  // The next four fields say which order may come: `gather` only without `connecting`, `arm` only
+  // with `groups` and without `running`, and `run` only with a `preparedRun`.
+  /** Set by `gather`. */
+  private connecting: Promise<ClientGroup[]> | undefined
+  /** The clients of each thread; empty until `connecting` has resolved. */
   private groups: ClientGroup[] = []
   /** Set from `arm` until `run`. `shift` is how far the coordinator's clock is ahead. */
   private preparedRun: {number: number; shift: number} | undefined
@@ -58,9 +61,13 @@ export class AgentJob {
   private finishedMessages = 0
   private isEnding = false
 
-  constructor({job, plan, payload, clients}: Offer, agent: string, options: JobOptions) {
+  constructor(
+    {job, plan, payload: payloadSize, clients}: Offer,
+    agentId: string,
+    options: JobOptions,
+  ) {
     const roles = assignRoles(plan)
-    this.payloadSize = payload
+    this.announcedPayloadSize = payloadSize
     this.options = options
     this.groupOptions = {
       plan,
@@ -73,7 +80,7 @@ export class AgentJob {
       pool: new SharedArrayBuffer(8),
     }
 
-    const {agent: from, coordinator: to} = jobSubjects(job, agent)
+    const {agent: from, coordinator: to} = jobSubjects(job, agentId)
     const receive = (message: unknown) => {
       try {
         this.receive(message as ToAgent)
@@ -89,7 +96,7 @@ export class AgentJob {
     )
   }
 
-  /** Ends the job, and informs the coordinator. */
+  /** Tells the coordinator that this agent gives up the job, and ends it. */
   leave(why: string): void {
     this.send({say: 'leaving', why})
     void this.end(why)
@@ -141,11 +148,11 @@ export class AgentJob {
     facts: unknown
     payload?: unknown
   }): void {
-    const {groupOptions, payloadSize} = this
-    if (this.starting || typeof id !== 'string') throw new Error('a control message is invalid')
+    const {groupOptions, announcedPayloadSize} = this
+    if (this.connecting || typeof id !== 'string') throw new Error('a control message is invalid')
 
     const body = typeof payload === 'string' ? Buffer.from(payload, 'base64') : undefined
-    if (body?.length !== payloadSize) {
+    if (body?.length !== announcedPayloadSize) {
       throw new Error('the payload does not have the announced size')
     }
 
@@ -154,8 +161,8 @@ export class AgentJob {
       facts: checkFacts(groupOptions.plan.kind, facts),
       payload: body,
     })
-    this.starting = this.connect()
-    this.starting.then(
+    this.connecting = this.connect()
+    this.connecting.then(
       (groups) => {
         this.groups = groups
         this.send({say: 'ready', threads: groups.length})
@@ -237,13 +244,13 @@ export class AgentJob {
     if (this.isEnding) return
 
     this.isEnding = true
-    const groups = (await this.starting?.catch(() => [])) ?? []
+    const groups = (await this.connecting?.catch(() => [])) ?? []
     for (const group of groups) group.stop()
 
     // Clients that do not stop in time end with their thread.
-    const stopped = new AbortController()
-    await Promise.race([this.running, sleep(STOP_MS, stopped.signal)])
-    stopped.abort()
+    const stopTimer = new AbortController()
+    await Promise.race([this.running, sleep(MAX_STOP_MS, stopTimer.signal)])
+    stopTimer.abort()
     await Promise.all(groups.map((group) => group.close()))
     if (why === undefined) this.send({say: 'closed'})
     this.channel.close()

@@ -23,14 +23,15 @@ import {findFixedSetting, isCreatedByBenchmark, isOwnStream} from '../../setup/o
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
 const MAX_WAIT_MS = 500
 
-/**
- * The streams that store the subject of a benchmark. `names` is undefined if the benchmark
- * publishes nothing, or the user may not list them. `routes` is undefined unless there are some,
- * and the user may read them.
- */
-type StoringStreams = {names?: string[]; routes?: Routes}
+/** The streams that store the messages which a benchmark publishes. */
+type StoringStreams = {
+  /** Undefined if the benchmark publishes nothing, or the user may not list streams. */
+  names?: string[]
+  /** Where the streams copy them. Undefined if `names` has none, or after a refusal. */
+  routes?: Routes
+}
 
-/** Most benchmarks do not need this. */
+/** Loaded on demand, because most benchmarks delete nothing. */
 const loadEffects = () => import('./effects.ts')
 
 export type BenchmarkForecast = {
@@ -64,19 +65,19 @@ export async function forecastBenchmarks(
     const name = findStreamName(plan)
     // Undefined if the plan has no stream, the stream does not exist, or the user may not see it.
     const info = name ? await api.ifPermitted((api) => ifFound(streamInfo(api, name))) : undefined
-    const isPurged = plan.stream?.purge || plan.bucket?.purge
+    const hasPurgeFlag = plan.stream?.purge || plan.bucket?.purge
     const isFromBenchmark = info && isCreatedByBenchmark(info.config)
     // --find-rate purges the stream before each step.
-    if (info && (isPurged || (plan.findRate && isFromBenchmark))) {
+    if (info && (hasPurgeFlag || (plan.findRate && isFromBenchmark))) {
       purged.set(describeStream(plan), info)
     }
     // A setting that the server cannot change, such as the storage, needs a new stream.
     const isCreatedAgain = isFromBenchmark && findFixedSetting(plan, info.config) !== undefined
-    if (isCreatedAgain) ownForecasts.push(describePurge(info))
+    if (isCreatedAgain) ownForecasts.push(forecastPurge(info))
 
     const storing = await findStoringStreams(api, plan)
-    const effects = await api.safetyCheck((api) => forecastWork(api, plan, info, storing))
-    workForecasts.push(...(effects ?? [describeUnchecked(api, name)]))
+    const effects = await api.safetyCheck((api) => forecastClientLosses(api, plan, info, storing))
+    workForecasts.push(...(effects ?? [toUncheckedForecast(api, name)]))
     writes.push(...listUnintendedWrites(plan, plans, storing))
   }
 
@@ -84,11 +85,11 @@ export async function forecastBenchmarks(
   const ownPurges = [...purged].filter(
     ([, {config, state}]) => isOwnStream(config) && state.messages > 0,
   )
-  ownForecasts.push(...ownPurges.map(([, info]) => describePurge(info)))
+  ownForecasts.push(...ownPurges.map(([, info]) => forecastPurge(info)))
   const isAboutPurgedStream = ({stream}: Forecast) =>
     foreignPurges.some(([, {config}]) => config.name === stream)
   const losses = [
-    ...foreignPurges.map(([, info]) => describePurge(info)),
+    ...foreignPurges.map(([, info]) => forecastPurge(info)),
     ...listDistinctLosses(workForecasts).filter((forecast) => !isAboutPurgedStream(forecast)),
   ]
   const lossPlan: LossPlan = {
@@ -117,7 +118,7 @@ export async function forecastBenchmarks(
 
 async function findStoringStreams(api: JetStreamApi, plan: BenchmarkPlan): Promise<StoringStreams> {
   if (!isPublishing(plan)) return {}
-  const subject = findPublishedSubjects(plan)
+  const subject = toPublishedSubjectFilter(plan)
   const impatientApi = api.with({timeout: Math.min(MAX_WAIT_MS, api.timeout)})
   // An error or a timeout counts as no stream, because the server may have no JetStream.
   const names = await impatientApi.safetyCheck((api) => streamNames(api, subject)).catch(() => [])
@@ -130,21 +131,21 @@ async function findStoringStreams(api: JetStreamApi, plan: BenchmarkPlan): Promi
 /**
  * Warns of the streams that store the messages of a benchmark, although it does not name them.
  *
- * @param all the plans of the command, of which earlier ones can create such streams
+ * @param allPlans the plans of the command, of which earlier ones can create such streams
  */
 function listUnintendedWrites(
   plan: BenchmarkPlan,
-  all: BenchmarkPlan[],
+  allPlans: BenchmarkPlan[],
   {names = [], routes}: StoringStreams,
 ) {
   // The set-up refuses a subject that only other streams store.
   if (!isPublishing(plan) || (plan.stream && !names.includes(plan.stream.name))) return []
 
-  const subject = findPublishedSubjects(plan)
-  const createdEarlier = all
-    .slice(0, all.indexOf(plan))
+  const subject = toPublishedSubjectFilter(plan)
+  const createdEarlier = allPlans
+    .slice(0, allPlans.indexOf(plan))
     .flatMap((one) =>
-      one.stream?.create && findPublishedSubjects(one) === subject ? one.stream.name : [],
+      one.stream?.create && toPublishedSubjectFilter(one) === subject ? one.stream.name : [],
     )
   const others = [...names, ...createdEarlier].filter((name) => name !== plan.stream?.name)
   return others.map((name) => {
@@ -177,10 +178,10 @@ function listDistinctLosses(forecasts: Forecast[]): Forecast[] {
   return [...new Map(losses.map((one) => [[one.title, ...one.descriptions].join(), one])).values()]
 }
 
-const describePurge = ({config: {name}, state}: StreamInfo): Forecast =>
+const forecastPurge = ({config: {name}, state}: StreamInfo): Forecast =>
   toForecast(`Stream ${name}`, {stream: name, action: 'purge'}, lossOfExactly(state.messages))
 
-function describeUnchecked(api: JetStreamApi, stream = ''): Forecast {
+function toUncheckedForecast(api: JetStreamApi, stream = ''): Forecast {
   const unchecked = `whether this deletes messages: ${describeRefusal(api, 'look at all streams')}`
   return toForecast('Benchmark', {stream, action: 'update'}, {...NO_LOSS, unchecked})
 }
@@ -191,14 +192,14 @@ function describeUnchecked(api: JetStreamApi, stream = ''): Forecast {
  * @param info the stream or bucket of the plan, if it exists
  * @returns undefined if the streams that store its subject are not known
  */
-async function forecastWork(
+async function forecastClientLosses(
   api: JetStreamApi,
   plan: BenchmarkPlan,
   info: StreamInfo | undefined,
   {names, routes}: StoringStreams,
 ): Promise<Forecast[] | undefined> {
   if (routes) {
-    return (await loadEffects()).forecastPublishing(routes, plan, findPublishedSubjects(plan))
+    return (await loadEffects()).forecastPublishing(routes, plan, toPublishedSubjectFilter(plan))
   }
   if (isPublishing(plan)) {
     const hasJetStream = Boolean(api.connection.info?.jetstream) || info !== undefined
@@ -216,7 +217,7 @@ async function forecastWork(
     : [await (await loadEffects()).forecastConsuming(api, plan, info, consumer)]
 }
 
-function findPublishedSubjects({subject, subjects, way}: BenchmarkPlan): string {
+function toPublishedSubjectFilter({subject, subjects, way}: BenchmarkPlan): string {
   // `bench latency` appends the number of the client, unless it sends requests. --multisubject
   // appends one more token.
   const hasClientToken = way === 'publish' || way === 'deliver'

@@ -1,5 +1,6 @@
-// Runs the steps of --find-rate, each as an ordinary benchmark with its own rate and duration.
-// `searchRate` chooses the steps. Before each one, a stream that a benchmark has created is purged.
+// --find-rate looks for the highest rate that passes. `searchRate` chooses the rates to try. This
+// file runs each attempt, a step, as an ordinary benchmark with its own rate and duration. Before
+// each step, the stream is purged if a benchmark has created it.
 // After a failed step, the next one waits until the queues of the system are empty.
 
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
@@ -44,10 +45,10 @@ const FATAL_EXIT_CODES: number[] = [
   ExitCode.NotFound,
   ExitCode.Unreachable,
 ]
-/** How long the backlog of a step may take to be worked off, at least. */
-const MIN_DRAIN_MS = 60_000
+/** `waitForEmptyQueues` waits at least this long for a system that is slow, but available. */
+const MIN_QUEUE_WAIT_MS = 60_000
 const RETRY_MS = 250
-/** The usual first rate would give a slow service minutes of work, so this is a sixteenth of it. */
+/** A sixteenth of the usual first rate, which would give a slow service minutes of work. */
 const FIRST_REQUEST_RATE = 6.25
 
 /**
@@ -61,23 +62,23 @@ export async function findRate(
   env: ConfirmedEnvironment,
   schedule?: ScheduleRun,
 ): Promise<BenchmarkOutcome> {
-  const steps = new StepRunner(task, env, schedule)
+  const runner = new StepRunner(task, env, schedule)
   try {
-    const found = await searchRate((rate, length) => steps.run(rate, length), {
+    const found = await searchRate((rate, durationFactor) => runner.run(rate, durationFactor), {
       first: findFirstRate(task.plan),
       ceiling: task.plan.rate,
     })
-    const result = steps.toResult(found)
+    const result = runner.toResult(found)
     if (found.rate > 0) return {result}
 
     const message = `no rate passed: ${found.limit.reason}`
     return {result, failure: new CliError(message, {exitCode: ExitCode.Different, result})}
   } catch (error) {
-    if (!steps.hasResult || !(error instanceof CliError)) throw error
+    if (!runner.hasResult || !(error instanceof CliError)) throw error
 
     const {message, hint, exitCode} = describeError(error)
     const by = env.signal.aborted ? 'interruption' : 'errors'
-    const result = steps.toResult({rate: steps.highestPassedRate, limit: {by, reason: message}})
+    const result = runner.toResult({rate: runner.highestPassedRate, limit: {by, reason: message}})
     result.incomplete = true
     return {result, failure: new CliError(message, {hint, exitCode, result})}
   }
@@ -105,8 +106,12 @@ class StepRunner {
   private readonly steps: RateStep[] = []
   /** The result of the last step; undefined until the first one has run. */
   private latestResult: BenchmarkResult | undefined
-  /** The result of the last step that has passed at each rate, unless the rate failed later. */
-  private readonly passedResults = new Map<number, BenchmarkResult>()
+  /**
+   * The result of the last step that has passed at each rate. A later step that fails at that rate
+   * removes it: at once, or after errors only when `waitForEmptyQueues` has returned. So an outage
+   * that ends the search does not count against a rate.
+   */
+  private readonly passedResultsByRate = new Map<number, BenchmarkResult>()
 
   constructor(task: Task, env: ConfirmedEnvironment, schedule: ScheduleRun | undefined) {
     this.task = task
@@ -121,50 +126,55 @@ class StepRunner {
   }
 
   get highestPassedRate(): number {
-    return [...this.passedResults.keys()].reduce((best, rate) => Math.max(best, rate), 0)
+    return [...this.passedResultsByRate.keys()].reduce((best, rate) => Math.max(best, rate), 0)
   }
 
-  /** @param length as a multiple of --duration */
-  async run(rate: number, length: number): Promise<RateStep> {
+  /** @param durationFactor the step lasts this many times --duration */
+  async run(rate: number, durationFactor: number): Promise<RateStep> {
     const {task, env, steps} = this
     const {plan} = task
     const previous = steps.at(-1)
     if (previous?.passed === false) {
-      // Errors count against a rate only after `drain` has shown that the service is alive.
-      await this.drain(rate)
-      this.passedResults.delete(previous.wanted_rate)
+      await this.waitForEmptyQueues(rate)
+      this.passedResultsByRate.delete(previous.wanted_rate)
     }
 
     // Long enough for a message of each client.
-    const durationMs = Math.max(plan.duration! * length, Math.ceil((1000 * plan.clients) / rate))
-    const freeBytes = await this.purgeIfCreatedByBenchmark()
+    const durationMs = Math.max(
+      plan.duration! * durationFactor,
+      Math.ceil((1000 * plan.clients) / rate),
+    )
+    const purgedCapacity = await this.purgeIfCreatedByBenchmark()
     const warmupMessages = (rate * (plan.warmup ?? 0)) / 1000
-    const fittingMessages = freeBytes / (plan.size + OVERHEAD_BYTES) - warmupMessages
+    const fittingMessages = purgedCapacity / (plan.size + OVERHEAD_BYTES) - warmupMessages
     const isShortened = fittingMessages < (rate * durationMs) / 1000
-    const words = [`--throughput=${rate}`, `--duration=${durationMs}ms`]
-    if (isShortened) words.push(`--msgs=${Math.max(plan.clients, Math.floor(fittingMessages))}`)
+    const stepFlags = [`--throughput=${rate}`, `--duration=${durationMs}ms`]
+    if (isShortened) stepFlags.push(`--msgs=${Math.max(plan.clients, Math.floor(fittingMessages))}`)
 
-    const {result, failure} = await this.runWithFlags(words, env)
+    const {result, failure} = await this.runWithFlags(stepFlags, env)
     // This is thrown before `latestResult` is set, so that in the first step `findRate` throws it
     // too. Once there is a result, `findRate` returns errors together with it.
-    if (failure && FATAL_EXIT_CODES.includes(failure.exitCode) && this.passedResults.size === 0) {
+    if (
+      failure &&
+      FATAL_EXIT_CODES.includes(failure.exitCode) &&
+      this.passedResultsByRate.size === 0
+    ) {
       throw failure
     }
     this.latestResult = result
     env.signal.throwIfAborted()
     if (result.agents?.some(({lost}) => lost)) throw failure
     // A stream that is not purged, or is full without a byte limit, stays full at any rate.
-    if (failure && freeBytes === Infinity && hasFullStream(result.runs)) throw failure
+    if (failure && purgedCapacity === Infinity && hasFullStream(result.runs)) throw failure
 
     const step = this.judge.judge(rate, result, failure)
     if (isShortened && step.seconds < plan.duration! / 1000) {
       result.warnings.push(
-        `The size limit of ${bytes(freeBytes)} shortened the run to ${duration(1000 * step.seconds)}; raise --maxbytes`,
+        `The size limit of ${bytes(purgedCapacity)} shortened the run to ${duration(1000 * step.seconds)}; raise --maxbytes`,
       )
     }
-    // After errors, an earlier result at this rate is kept until the next step has called `drain`.
-    if (step.passed) this.passedResults.set(rate, result)
-    else if (!failure) this.passedResults.delete(rate)
+    if (step.passed) this.passedResultsByRate.set(rate, result)
+    else if (!failure) this.passedResultsByRate.delete(rate)
     steps.push(step)
     env.observer?.stepEnded?.(step, steps.length)
     return step
@@ -181,16 +191,16 @@ class StepRunner {
     env: ConfirmedEnvironment,
     replacedFlags = /^--(throughput|duration)=/,
   ) {
-    const {plan: searchPlan, payload, words: given} = this.task
-    const flagsEnd = given.indexOf('--')
+    const {plan: searchPlan, payload, words: userWords} = this.task
+    const flagsEnd = userWords.indexOf('--')
     // --purge applies only to the first step. Later ones purge only what a benchmark has created.
     const isRepeatedPurge = (word: string) => this.hasResult && /^--purge/.test(word)
     const isKept = (word: string) => !replacedFlags.test(word) && !isRepeatedPurge(word)
 
     const words = [
       ...stepFlags,
-      ...given.slice(0, flagsEnd).filter(isKept),
-      ...given.slice(flagsEnd),
+      ...userWords.slice(0, flagsEnd).filter(isKept),
+      ...userWords.slice(flagsEnd),
     ]
     const plan = createPlan(
       searchPlan.kind,
@@ -209,16 +219,19 @@ class StepRunner {
    *
    * @throws the last failure if that takes too long
    */
-  private async drain(rate: number): Promise<void> {
+  private async waitForEmptyQueues(rate: number): Promise<void> {
     const {plan} = this.task
     const start = clock()
     // At 10 messages per second for each client, the probe is sent within 100 ms.
-    const words = [`--throughput=${Math.max(rate, 10 * plan.clients)}`, `--msgs=${plan.clients}`]
+    const probeFlags = [
+      `--throughput=${Math.max(rate, 10 * plan.clients)}`,
+      `--msgs=${plan.clients}`,
+    ]
     const env = {...this.env, observer: undefined}
     for (;;) {
       await this.purgeIfCreatedByBenchmark()
       const {result, failure} = await this.runWithFlags(
-        words,
+        probeFlags,
         env,
         /^--(throughput|duration|warmup)=/,
       )
@@ -229,8 +242,10 @@ class StepRunner {
       const hasTimedOut = result.runs.some(({seconds}) => 1000 * seconds >= env.api.timeout / 2)
       const isUnavailable = FATAL_EXIT_CODES.includes(failure.exitCode)
       if (!hasTimedOut && !isUnavailable) return
-      const limit = isUnavailable ? env.api.timeout : Math.max(MIN_DRAIN_MS, 10 * plan.duration!)
-      if (clock() - start > limit) throw failure
+      const maxWaitMs = isUnavailable
+        ? env.api.timeout
+        : Math.max(MIN_QUEUE_WAIT_MS, 10 * plan.duration!)
+      if (clock() - start > maxWaitMs) throw failure
       await sleep(RETRY_MS, env.signal)
     }
   }
@@ -252,7 +267,7 @@ class StepRunner {
 
   /** The run at the rate that was found, or else the last one. */
   toResult({rate, limit, unsteady}: Found): BenchmarkResult {
-    const result = this.passedResults.get(rate) ?? this.latestResult!
+    const result = this.passedResultsByRate.get(rate) ?? this.latestResult!
     // The result of a step has the duplicate window that the server chose.
     const plan = {...this.task.plan, stream: result.plan.stream}
     const warnings = [...result.warnings, ...(unsteady ? [describeUnsteady(unsteady)] : [])]
