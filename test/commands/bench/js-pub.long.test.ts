@@ -136,6 +136,14 @@ describe.each(['sync', 'async', 'atomic', 'fast'])('js pub %s', (kind) => {
   })
 })
 
+test('js pub fast ends its batch when the time is up', async () => {
+  const name = next()
+  const words = `--create --stream ${name} --sleep 10ms --duration 300ms --idle-timeout 5s`
+  const {run, code} = await bench(nats, `js pub fast ${name} ${words}`)
+  expect([code, run.unanswered]).toEqual([0, 0])
+  expect((await stateOf(name)).messages).toBe(run.messages)
+})
+
 test('many messages are all stored', async () => {
   const name = next()
   const words = `--create --stream ${name} --storage memory --msgs 50k --size 16 --clients 3`

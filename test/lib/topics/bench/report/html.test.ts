@@ -45,6 +45,13 @@ describe('markup', () => {
     expect(headline(createResult('pub'))).not.toContain('--rate')
   })
 
+  test('folds the details of each result only if there are several', () => {
+    const result = createResult('pub')
+    const countFolded = (results: BenchmarkResult[]) =>
+      toHtml(labelResults(results)).split('<summary>Runs, clients, server and machine').length - 1
+    expect([countFolded([result]), countFolded([result, result])]).toEqual([0, 2])
+  })
+
   test('names the runtime', () => {
     const result = createResult('pub')
     const withNode = toHtml(labelResults([result]))
