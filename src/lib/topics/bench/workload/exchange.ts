@@ -11,7 +11,7 @@ import {setImmediate as nextTurn} from 'node:timers/promises'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {goDuration} from '#core/output/human.ts'
 import {sendNow} from '#core/wire/connection.ts'
-import {readDigits, writeDigits} from '#core/wire/frames.ts'
+import {readDigits, type Vary, writeDigits} from '#core/wire/frames.ts'
 import {getLink} from '#core/wire/link.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
@@ -22,7 +22,8 @@ import type {BenchmarkSettings} from '../plan/plan.ts'
 import {countSendable} from './bandwidth.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {InFlightMessages} from './in-flight.ts'
-import {createFrames, type FrameTemplate} from './templates.ts'
+import {SetAsideRequests} from './set-aside.ts'
+import {createFrames, type FrameTemplate, type Layout} from './templates.ts'
 import {MAX_IN_FLIGHT_BYTES} from './windows.ts'
 import {onlyWhileConnected, withPeriodicCheck} from './workload.ts'
 
@@ -86,13 +87,8 @@ export class Exchange implements Receiver<void> {
   private maxMessagesPerWrite = 1
   /** The indexes of the messages that failed temporarily, and are to be sent again. */
   private readonly awaitingRetry = new Set<number>()
-  /** Late requests to a service, by their reply numbers. `begun` is when the latency started. */
-  private readonly setAside = new Map<number, {index: number; begun: number; sent: number}>()
-  /** The longest time that the answer to a request in `setAside` took, in milliseconds. */
-  private slowestLateAnswer = 0
+  private readonly setAside: SetAsideRequests
   private hasReceivedAnswer = false
-  /** The answers to all clients: their number, when it last rose, and the longest time between. */
-  private answersOfAll = {count: 0, time: 0, longestPause: 0}
   /** When the current read of the socket had its first answer. `chunk` sets it back to 0. */
   private readArrivedAt = 0
   /** Ends the current `waitForChange`. */
@@ -103,25 +99,16 @@ export class Exchange implements Receiver<void> {
     this.plan = plan
     this.options = options
     this.inFlight = new InFlightMessages(options.window, options.isAnsweredOnce)
+    this.setAside = new SetAsideRequests(client.api.timeout, plan.idleTimeout)
     this.replyTemplate = `${client.receiveReplies(this)}.${'0'.repeat(REPLY_NUMBER_DIGITS)}`
   }
 
   /** Encodes a template, and gives each copy the reply subject with its reply number. */
-  prepareMessages({message, vary}: FrameTemplate): Pick<Dialogue, 'make' | 'bytes'> {
-    const {client, options, inFlight, replyTemplate} = this
+  prepareMessages(template: FrameTemplate): Pick<Dialogue, 'make' | 'bytes'> {
+    const {client, options, replyTemplate} = this
     const numbered: FrameTemplate = {
-      message: {...message, reply: replyTemplate},
-      vary: [
-        ...vary,
-        ({replyEnd}) =>
-          (block, at, index) =>
-            writeDigits(
-              block,
-              at + replyEnd,
-              REPLY_NUMBER_DIGITS,
-              inFlight.getReplyNumber(index - client.currentRun.share.first),
-            ),
-      ],
+      message: {...template.message, reply: replyTemplate},
+      vary: [...template.vary, (layout) => this.createReplyNumberWriter(layout)],
     }
 
     const {frames, bytes} = createFrames(client, numbered, options.window)
@@ -132,6 +119,15 @@ export class Exchange implements Receiver<void> {
         ? (messageNumber) => frames.fill(block, messageNumber, 1)
         : (messageNumber, count) => frames.make(messageNumber, count)
     return {make, bytes}
+  }
+
+  /** Returns the function that writes the reply number into each message before it is sent. */
+  private createReplyNumberWriter({replyEnd}: Layout): Vary {
+    const {client, inFlight} = this
+    return (block, messageStart, messageNumber) => {
+      const replyNumber = inFlight.getReplyNumber(messageNumber - client.currentRun.share.first)
+      writeDigits(block, messageStart + replyEnd, REPLY_NUMBER_DIGITS, replyNumber)
+    }
   }
 
   /** When the latency of an unanswered message started. */
@@ -146,13 +142,13 @@ export class Exchange implements Receiver<void> {
     this.dialogue = dialogue
     this.window = Math.min(options.window, Math.max(1, Math.floor(MAX_IN_FLIGHT_BYTES / bytes)))
     this.maxMessagesPerWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
-    this.answersOfAll = {count: 0, time: clock(), longestPause: 0}
+    this.setAside.beginRun()
     const check = onlyWhileConnected(client, (hasReconnected) =>
       this.handleOverdue(run, hasReconnected),
     )
     await withPeriodicCheck(check, this.sendAndWait(run))
     inFlight.reset()
-    this.setAside.clear()
+    this.setAside.byReplyNumber.clear()
     this.awaitingRetry.clear()
   }
 
@@ -211,27 +207,16 @@ export class Exchange implements Receiver<void> {
     return this.hasReceivedAnswer || (this.client.run?.tally.messagesOfAll ?? 0) > 0
   }
 
-  /** How long a request to a service keeps its place in the window. */
-  private get setAsideAfter(): number {
-    return Math.max(this.client.api.timeout, 2 * this.slowestLateAnswer)
-  }
-
   private async waitForLastAnswers({tally}: ClientRun): Promise<void> {
     const {inFlight, setAside} = this
-    // A service that has answered, and then answers no client, has lost the late requests. Its
-    // silence must exceed both `setAsideAfter` and twice its longest pause so far. The latter is
-    // limited to half of --idle-timeout, so that the engine does not end the run first.
-    const areSetAsideLost = () => {
-      const {time, longestPause} = this.answersOfAll
-      const usualPause = Math.min(2 * longestPause, this.plan.idleTimeout / 2)
-      const silence = clock() - Math.max(tally.ended, time)
-      return this.isServiceKnownToExist && silence > Math.max(this.setAsideAfter, usualPause)
-    }
-    while (inFlight.waiting > 0 || (setAside.size > 0 && !areSetAsideLost())) {
+    const requests = setAside.byReplyNumber
+    const areSetAsideLost = () =>
+      this.isServiceKnownToExist && setAside.isServiceSilentTooLong(tally.ended)
+    while (inFlight.waiting > 0 || (requests.size > 0 && !areSetAsideLost())) {
       await this.waitForChange()
     }
-    if (setAside.size > 0) {
-      tally.addErrors(setAside.size, new Error('the service did not answer'), tally.ended)
+    if (requests.size > 0) {
+      tally.addErrors(requests.size, new Error('the service did not answer'), tally.ended)
     }
   }
 
@@ -244,17 +229,14 @@ export class Exchange implements Receiver<void> {
     signal?.removeEventListener('abort', this.wake)
   }
 
-  /** How many more messages the window, the link, the ring and the share allow. */
+  /** How many more messages may be sent now. */
   private get sendableCount(): number {
     const {inFlight, window, client, dialogue, replyTemplate} = this
-    return Math.min(
-      window - inFlight.waiting,
-      window === 1
-        ? 1
-        : countSendable(client, dialogue.bytes + replyTemplate.length, inFlight.waiting),
-      inFlight.freeSlots,
-      client.currentRun.share.count - inFlight.next,
-    )
+    const {waiting: unanswered, next: sent, freeSlots: roomInFlight} = inFlight
+    const bytes = dialogue.bytes + replyTemplate.length
+    const fittingBandwidth = window === 1 ? 1 : countSendable(client, bytes, unanswered)
+    const leftInRun = client.currentRun.share.count - sent
+    return Math.min(window - unanswered, fittingBandwidth, roomInFlight, leftInRun)
   }
 
   /** Sends the messages that are due, as far as the window allows. */
@@ -271,60 +253,58 @@ export class Exchange implements Receiver<void> {
     if (count < 1) return
 
     const now = clock()
-    for (let i = firstIndex; i < firstIndex + count; i++) {
-      inFlight.add(pace ? pace.latencyStart(i) : now, now)
-    }
-    for (let i = firstIndex; i < firstIndex + count; i += maxMessagesPerWrite) {
-      const operations = dialogue.make(
-        share.first + i,
-        Math.min(maxMessagesPerWrite, firstIndex + count - i),
-      )
+    const end = firstIndex + count
+    for (let i = firstIndex; i < end; i++) inFlight.add(pace ? pace.latencyStart(i) : now, now)
+    for (let i = firstIndex; i < end; i += maxMessagesPerWrite) {
+      const operations = dialogue.make(share.first + i, Math.min(maxMessagesPerWrite, end - i))
       sendNow(client.connection, operations)
     }
     run.tally.sent = inFlight.next
   }
 
+  /** Called for each answer. */
   message(frame: Frame): void {
     const {inFlight, options, client} = this
     const {chunk, subjectEnd} = frame
     const replyNumber = readDigits(chunk, subjectEnd - REPLY_NUMBER_DIGITS, subjectEnd)
-    const setAside = this.setAside.size > 0 ? this.setAside.get(replyNumber) : undefined
-    const index = setAside?.index ?? inFlight.findByReplyNumber(replyNumber)
+    const {byReplyNumber} = this.setAside
+    const setAsideRequest = byReplyNumber.size > 0 ? byReplyNumber.get(replyNumber) : undefined
+    const index = setAsideRequest?.index ?? inFlight.findByReplyNumber(replyNumber)
     if (!client.run || index === undefined) return
 
     const {tally} = client.run
     this.readArrivedAt ||= clock()
+    const now = this.readArrivedAt
 
-    const verdict = this.dialogue.judge(frame, index, this.readArrivedAt)
+    const verdict = this.dialogue.judge(frame, index, now)
     if (verdict === 'again') {
       if (options.isService && !this.isServiceKnownToExist) client.fail(noRespondersError())
-      if (setAside) return
-      this.awaitingRetry.add(index)
-      // Backdate the message, so that `handleOverdue` finds it late after RETRY_DELAY_MS.
-      inFlight.setLastSent(index, this.readArrivedAt + RETRY_DELAY_MS - client.api.timeout)
+      if (!setAsideRequest) this.scheduleRetry(index, now + RETRY_DELAY_MS)
       return
     }
 
     this.hasReceivedAnswer = true
     if (typeof verdict === 'number') {
-      tally.latencies.record(
-        this.readArrivedAt - (setAside?.begun ?? inFlight.getLatencyStart(index)),
-      )
-      tally.addMessages(1, verdict, this.readArrivedAt)
-      if (this.window === 1 && client.run.pace && !setAside) {
-        const time = this.readArrivedAt - inFlight.firstSent(index)
-        tally.quickestAnswer = Math.min(tally.quickestAnswer ?? time, time)
+      const latencyStart = setAsideRequest?.latencyStart ?? inFlight.getLatencyStart(index)
+      tally.latencies.record(now - latencyStart)
+      tally.addMessages(1, verdict, now)
+      if (this.window === 1 && client.run.pace && !setAsideRequest) {
+        const answerMs = now - inFlight.firstSent(index)
+        tally.quickestAnswer = Math.min(tally.quickestAnswer ?? answerMs, answerMs)
       }
     } else {
       tally.addErrors(1, verdict)
     }
 
-    if (setAside) {
-      this.setAside.delete(replyNumber)
-      this.slowestLateAnswer = Math.max(this.slowestLateAnswer, this.readArrivedAt - setAside.sent)
-    } else {
-      inFlight.remove(index)
-    }
+    if (setAsideRequest) this.setAside.removeAnswered(replyNumber, now)
+    else inFlight.remove(index)
+  }
+
+  /** `handleOverdue` sends a message again when its timeout ends, so this moves the timeout. */
+  private scheduleRetry(index: number, retryAt: number): void {
+    const timeoutStart = retryAt - this.client.api.timeout
+    this.awaitingRetry.add(index)
+    this.inFlight.setLastSent(index, timeoutStart)
   }
 
   /** Called after each read of the socket. */
@@ -342,22 +322,20 @@ export class Exchange implements Receiver<void> {
     const now = clock()
     const maxWait = getMaxWait(plan)
     const {isService} = this.options
-    if (isService) this.noteAnswersOfAll(run.tally.messagesOfAll, now)
+    if (isService) this.setAside.noteAnswerCount(run.tally.messagesOfAll, now)
     for (let index = inFlight.oldest; index < inFlight.next; index++) {
       if (!inFlight.has(index)) continue
 
       const sinceFirstSent = now - inFlight.firstSent(index)
-      const isLate = isOverdue(
-        connection,
-        now - inFlight.lastSent(index),
-        api.timeout,
-        sinceFirstSent,
-      )
+      const sinceLastSent = now - inFlight.lastSent(index)
+      // The last argument only decides whether the user is told about the delay.
+      const isLate = isOverdue(connection, sinceLastSent, api.timeout, sinceFirstSent)
+      const mustGiveUp = isOverdue(connection, sinceFirstSent, maxWait)
       // A service may still be working on a late request, unless that was refused or may be lost.
       const isSlowService = isLate && isService && !hasReconnected && !this.awaitingRetry.has(index)
-      if (isOverdue(connection, sinceFirstSent, maxWait)) {
+      if (mustGiveUp) {
         run.tally.addErrors(1, new Error(`no answer within ${goDuration(maxWait)}`))
-        inFlight.remove(index, false)
+        this.removeUnanswered(index)
       } else if (isSlowService) {
         this.trySetAside(index, now)
       } else if (hasReconnected || isLate) {
@@ -373,25 +351,25 @@ export class Exchange implements Receiver<void> {
     this.wake()
   }
 
-  private noteAnswersOfAll(count: number, now: number): void {
-    const last = this.answersOfAll
-    if (count === last.count) return
-    const longestPause = Math.max(last.longestPause, now - last.time)
-    this.answersOfAll = {count, time: now, longestPause}
-  }
-
   /** Lets the run go on without a late request, once the connection is known to be alive. */
   private trySetAside(index: number, now: number): void {
-    const {inFlight, client} = this
-    const sent = inFlight.lastSent(index)
-    const sentByPerformanceClock = performance.now() - (now - sent)
-    if (now - sent < this.setAsideAfter) return
+    const {inFlight, client, setAside} = this
+    const sentAt = inFlight.lastSent(index)
+    const ageMs = now - sentAt
+    if (ageMs < setAside.minAgeMs) return
     // Only the PONG of a PING that was sent after the request shows that the connection is alive.
-    if (!getLink(client.connection).checkIfCaughtUp(sentByPerformanceClock)) return
+    // The times of PINGs are those of `performance.now()`, which has another origin than `clock()`.
+    if (!getLink(client.connection).checkIfCaughtUp(performance.now() - ageMs)) return
 
-    const begun = inFlight.getLatencyStart(index)
-    this.setAside.set(inFlight.getReplyNumber(index), {index, begun, sent})
-    inFlight.remove(index, false)
+    const latencyStart = inFlight.getLatencyStart(index)
+    setAside.byReplyNumber.set(inFlight.getReplyNumber(index), {index, latencyStart, sentAt})
+    this.removeUnanswered(index)
+  }
+
+  /** The reply number of such a message is not used again, because its answer can still arrive. */
+  private removeUnanswered(index: number): void {
+    const isAnswered = false
+    this.inFlight.remove(index, isAnswered)
   }
 
   /** Sends new messages in place of those that are answered. */
