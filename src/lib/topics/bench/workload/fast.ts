@@ -8,7 +8,7 @@ import {nuid} from '@nats-io/nats-core'
 import {isObject, type Json, parseJson} from '#core/base/json.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
-import {writeDigits} from '#core/wire/frames.ts'
+import {type Vary, writeDigits} from '#core/wire/frames.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
@@ -16,7 +16,7 @@ import {clock, waitExactly} from '../measure/clock.ts'
 import {countSendable} from './bandwidth.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {getMaxWait} from './exchange.ts'
-import {createFrames, createTemplate, type FrameTemplate} from './templates.ts'
+import {createFrames, createTemplate, type FrameTemplate, type Layout} from './templates.ts'
 import {chooseMaxFlow, MAX_FLOW} from './windows.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
@@ -64,21 +64,19 @@ function addReplySubject(
   const middle = `.${maxFlow}.fail.`
   template.message.reply = `${prefix}${'0'.repeat(BATCH_DIGITS)}${middle}${'0'.repeat(SEQUENCE_DIGITS)}.0.$FI`
 
-  template.vary.push(({replyEnd}) => {
+  // The returned function overwrites the zeros in each message before it is sent.
+  const createFieldWriter = ({replyEnd}: Layout): Vary => {
     const operationEnd = replyEnd - '.$FI'.length
     const sequenceEnd = operationEnd - '.0'.length
     const batchEnd = sequenceEnd - SEQUENCE_DIGITS - middle.length
     return (block, messageStart, messageNumber) => {
+      const sequence = messageNumber - fields.firstMessageNumber + 1
       writeDigits(block, messageStart + batchEnd, BATCH_DIGITS, fields.batchNumber)
-      writeDigits(
-        block,
-        messageStart + sequenceEnd,
-        SEQUENCE_DIGITS,
-        messageNumber - fields.firstMessageNumber + 1,
-      )
+      writeDigits(block, messageStart + sequenceEnd, SEQUENCE_DIGITS, sequence)
       writeDigits(block, messageStart + operationEnd, 1, fields.operation)
     }
-  })
+  }
+  template.vary.push(createFieldWriter)
 }
 
 /** The progress of one batch. */
@@ -106,6 +104,7 @@ class Batch {
   /** `client.reconnects` when the batch began, or at the last request for an acknowledgement. */
   handledReconnects: number
 
+  hasSentFinal = false
   /** Whether the batch is complete, refused, or unknown to the server. */
   hasEnded = false
   refusal: Error | undefined
@@ -135,20 +134,15 @@ class Batch {
     }
   }
 
-  /**
-   * Adds the messages that are not known to be stored to the tally: as errors after a refusal, and
-   * otherwise as retries. Returns the number of messages that are not sent again.
-   */
-  countUnstored(): number {
+  /** Counts what may not be stored at the end. The next batch repeats it, unless it was refused. */
+  countUnstored(): void {
     const {sent, stored, refusal, run} = this
-    if (refusal) {
-      run.tally.addErrors(sent - stored, refusal)
-      return sent
-    }
+    if (refusal) run.tally.addErrors(sent - stored, refusal)
+    else run.tally.retries += sent - stored
+  }
 
-    // All messages that may not be stored are sent again.
-    run.tally.retries += sent - stored
-    return stored
+  get finished(): number {
+    return this.refusal ? this.sent : this.stored
   }
 }
 
@@ -235,7 +229,8 @@ class FastPublisher {
     let arrivedAtServer = 0
 
     while (!batch.hasEnded && !run.isAbandoned) {
-      if (!this.checkProgress(batch)) break
+      const mayKeepWaiting = this.checkProgress(batch)
+      if (!mayKeepWaiting) break
       if (run.isOver && batch.sent === 0) return 0
 
       const pace = run.isOver ? undefined : run.pace
@@ -264,7 +259,8 @@ class FastPublisher {
     }
 
     this.batch = undefined
-    return batch.countUnstored()
+    batch.countUnstored()
+    return batch.finished
   }
 
   private waitForAnswer(): Promise<void> {
@@ -316,11 +312,8 @@ class FastPublisher {
    */
   private requestAck(batch: Batch): void {
     const {client, replyFields} = this
-    // Restore the operation afterwards, because `countAllowed` reads it.
-    const {operation} = replyFields
     replyFields.operation = REQUEST_ACK
     client.send(this.frames.make(replyFields.firstMessageNumber + batch.sent - 1, 1))
-    replyFields.operation = operation
 
     batch.ackRequestedAt = clock()
     if (batch.ackRequestedAt - batch.progressedAt > client.api.timeout) {
@@ -329,10 +322,10 @@ class FastPublisher {
   }
 
   /** Returns the most messages that the next write may contain. */
-  private countAllowed({run, count, sent, stored, messagesPerAck}: Batch): number {
+  private countAllowed({run, count, sent, stored, messagesPerAck, hasSentFinal}: Batch): number {
     const {outstandingAcks = 1} = this.plan
     // When the run is over, only the message that ends the batch remains.
-    const finalLeft = this.replyFields.operation === FINAL ? 0 : 1
+    const finalLeft = hasSentFinal ? 0 : 1
     const left = run.isOver ? finalLeft : count - sent
     // The answer to the first message sets the flow.
     const allowed = sent === 0 ? 1 : messagesPerAck * outstandingAcks - (sent - stored)
@@ -344,7 +337,10 @@ class FastPublisher {
     const isLast = batch.run.isOver || batch.sent + due === batch.count
     const others = isLast ? due - 1 : due
     if (others > 0) this.write(batch, others, batch.sent === 0 ? START : APPEND)
-    if (isLast) this.write(batch, 1, FINAL)
+    if (isLast) {
+      this.write(batch, 1, FINAL)
+      batch.hasSentFinal = true
+    }
   }
 
   private write(batch: Batch, count: number, operation: number): void {
