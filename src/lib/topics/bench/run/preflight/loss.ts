@@ -55,52 +55,33 @@ export async function forecastBenchmarks(
   plans: BenchmarkPlan[],
   isDryRun = false,
 ): Promise<BenchmarkForecast> {
-  const streams = plans.flatMap((one) => findStreamName(one) ?? [])
-  const workForecasts: Forecast[] = []
-  const ownForecasts: Forecast[] = []
-  // By a description such as `stream ORDERS`.
-  const purged = new Map<string, StreamInfo>()
-  const writes: ReturnType<typeof listUnintendedWrites> = []
-  for (const plan of plans) {
-    const name = findStreamName(plan)
-    // Undefined if the plan has no stream, the stream does not exist, or the user may not see it.
-    const info = name ? await api.ifPermitted((api) => ifFound(streamInfo(api, name))) : undefined
-    const hasPurgeFlag = plan.stream?.purge || plan.bucket?.purge
-    const isFromBenchmark = info && isCreatedByBenchmark(info.config)
-    // --find-rate purges the stream before each step.
-    if (info && (hasPurgeFlag || (plan.findRate && isFromBenchmark))) {
-      purged.set(describeStream(plan), info)
-    }
-    // A setting that the server cannot change, such as the storage, needs a new stream.
-    const isCreatedAgain = isFromBenchmark && findFixedSetting(plan, info.config) !== undefined
-    if (isCreatedAgain) ownForecasts.push(forecastPurge(info))
+  const effects: PlanEffects[] = []
+  for (const plan of plans) effects.push(await findEffects(api, plan, plans))
 
-    const storing = await findStoringStreams(api, plan)
-    const effects = await api.safetyCheck((api) => forecastClientLosses(api, plan, info, storing))
-    workForecasts.push(...(effects ?? [toUncheckedForecast(api, name)]))
-    writes.push(...listUnintendedWrites(plan, plans, storing))
-  }
+  const allPurges = effects.flatMap(({purge}) => purge ?? [])
+  const purges = [...new Map(allPurges.map((purge) => [purge.title, purge])).values()]
+  const foreignPurges = purges.filter(({config}) => !isOwnStream(config))
+  const ownPurges = purges.filter(({config, state}) => isOwnStream(config) && state.messages > 0)
+  const createdAgain = effects.flatMap((effect) => effect.createdAgain ?? [])
+  const ownLosses = [...createdAgain, ...ownPurges].map(forecastPurge)
 
-  const foreignPurges = [...purged].filter(([, {config}]) => !isOwnStream(config))
-  const ownPurges = [...purged].filter(
-    ([, {config, state}]) => isOwnStream(config) && state.messages > 0,
-  )
-  ownForecasts.push(...ownPurges.map(([, info]) => forecastPurge(info)))
   const isAboutPurgedStream = ({stream}: Forecast) =>
-    foreignPurges.some(([, {config}]) => config.name === stream)
+    foreignPurges.some(({config}) => config.name === stream)
+  const clientLosses = listDistinctLosses(effects.flatMap((effect) => effect.clientLosses))
   const losses = [
-    ...foreignPurges.map(([, info]) => forecastPurge(info)),
-    ...listDistinctLosses(workForecasts).filter((forecast) => !isAboutPurgedStream(forecast)),
+    ...foreignPurges.map(forecastPurge),
+    ...clientLosses.filter((forecast) => !isAboutPurgedStream(forecast)),
   ]
   const lossPlan: LossPlan = {
     effect: 'run the benchmark',
-    streams,
-    forecasts: isDryRun ? [...losses, ...listDistinctLosses(ownForecasts)] : losses,
+    streams: plans.flatMap((plan) => findStreamName(plan) ?? []),
+    forecasts: isDryRun ? [...losses, ...listDistinctLosses(ownLosses)] : losses,
   }
 
+  const writes = effects.flatMap(({unintendedWrites}) => unintendedWrites)
   if (foreignPurges.length > 0) {
     lossPlan.asks = 'required'
-    lossPlan.question = `Purge ${foreignPurges.map(([what]) => what).join(' and ')}, which was not created by a benchmark?`
+    lossPlan.question = `Purge ${foreignPurges.map(({title}) => title).join(' and ')}, which was not created by a benchmark?`
   } else if (writes.some(({isForeign}) => isForeign)) {
     // Only a terminal asks, and the benchmark continues if nobody answers.
     lossPlan.asks = 'timed'
@@ -111,8 +92,41 @@ export async function forecastBenchmarks(
     hasForeignLoss: losses.some(({loss}) => isLoss(loss)),
     warnings: writes.map(({warning}) => warning),
     ownPurges: ownPurges.map(
-      ([what, {state}]) => `${counted(state.messages, 'message')} from ${what}`,
+      ({title, state}) => `${counted(state.messages, 'message')} from ${title}`,
     ),
+  }
+}
+
+/** What one benchmark does to existing data. */
+type PlanEffects = {
+  /** Its stream, if that is purged. `title` is `stream ORDERS` or `bucket CONFIG`. */
+  purge?: StreamInfo & {title: string}
+  /** Its stream, if that is deleted because the server cannot change one of its settings. */
+  createdAgain?: StreamInfo
+  clientLosses: Forecast[]
+  unintendedWrites: ReturnType<typeof listUnintendedWrites>
+}
+
+async function findEffects(
+  api: JetStreamApi,
+  plan: BenchmarkPlan,
+  allPlans: BenchmarkPlan[],
+): Promise<PlanEffects> {
+  const name = findStreamName(plan)
+  // Undefined if the plan has no stream, the stream does not exist, or the user may not see it.
+  const info = name ? await api.ifPermitted((api) => ifFound(streamInfo(api, name))) : undefined
+  const isFromBenchmark = info && isCreatedByBenchmark(info.config)
+  // --find-rate purges the stream before each step.
+  const isPurged = plan.stream?.purge || plan.bucket?.purge || (plan.findRate && isFromBenchmark)
+  const isCreatedAgain = isFromBenchmark && findFixedSetting(plan, info.config) !== undefined
+
+  const storing = await findStoringStreams(api, plan)
+  const losses = await api.safetyCheck((api) => forecastClientLosses(api, plan, info, storing))
+  return {
+    purge: info && isPurged ? {...info, title: describeStream(plan)} : undefined,
+    createdAgain: isCreatedAgain ? info : undefined,
+    clientLosses: losses ?? [toUncheckedForecast(api, name)],
+    unintendedWrites: listUnintendedWrites(plan, allPlans, storing),
   }
 }
 
