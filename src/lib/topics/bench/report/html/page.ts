@@ -62,7 +62,7 @@ ${assertionCards(shown, assertions)}${failuresCard(shown)}${!onlyResult && sweep
 ${warningsCard(warnings ?? collectWarnings(shown))}
 ${charted.length > 0 && (onlyResult ? headlineTiles(onlyResult) : resultsCard(charted))}
 ${stepsCard(shown)}${deliveryCard(shown)}${charted.length > 0 && chartCards(charted)}
-${shown.map((entry) => detailCards(entry, onlyResult ? undefined : sharedSettings))}
+${onlyResult ? detailCards(onlyResult) : shown.map((entry) => foldedDetailCard(entry, sharedSettings))}
 <footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${toBase64Json(results)}">Download the ${onlyResult ? 'result' : 'results'} as JSON</a></footer>
 </main></body></html>
 `)
@@ -101,12 +101,13 @@ function stepsCard(shown: ShownResult[]): Markup | undefined {
   const withSteps = shown.filter(({result}) => result.steps?.length)
   if (withSteps.length === 0) return undefined
 
-  const charted = withSteps.filter(({result}) => shown.length === 1 || !isSwept(result))
+  const isOnlyResult = shown.length === 1
+  const charted = withSteps.filter(({result}) => isOnlyResult || !isSwept(result))
   const chart = stepChart(charted)
   const markers = html`<li>● passed</li><li>✕ failed</li>`
-  const tables = withSteps.map((entry) => stepTable(entry, shown.length === 1))
+  const tables = withSteps.map((entry) => stepTable(entry, isOnlyResult))
   if (charted.length === 0) return html`<section class="card"><h2>Steps</h2>${tables}</section>`
-  return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(shown.length > 1 ? charted : [], markers)}${chart}${tables}</section>`
+  return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(isOnlyResult ? [] : charted, markers)}${chart}${tables}</section>`
 }
 
 function latencyTimeCard(shown: ShownResult[]): Markup | undefined {
@@ -159,21 +160,24 @@ const colorKey = ({label, color}: ShownResult) =>
 const percentileLegend = (resultsWithColorKey: ShownResult[], moreKeys?: Markup) =>
   html`<ul class="legend">${resultsWithColorKey.map(colorKey)}<li><span class="key"></span>P99</li><li><span class="key dotted"></span>P50</li>${moreKeys}</ul>`
 
-/**
- * Runs, clients and environment of a result.
- *
- * @param sharedSettings only for a page with several results, on which the details are folded
- */
-function detailCards({result, label}: ShownResult, sharedSettings?: Settings): Markup {
+function renderDetailSections(result: BenchmarkResult) {
   const clients = clientTable(result)
-  const hasRuns = result.runs.length > 1
-  const runSection = hasRuns && html`<h2>Runs</h2>${runTable(result)}`
-  const medianNote = hasRuns && html`<p>From the run with the median rate.</p>`
+  const hasSeveralRuns = result.runs.length > 1
+  const runSection = hasSeveralRuns && html`<h2>Runs</h2>${runTable(result)}`
+  const medianNote = hasSeveralRuns && html`<p>From the run with the median rate.</p>`
   const clientSection = clients && html`<h2>Clients</h2>${medianNote}${clients}`
+  return {runSection, clientSection}
+}
 
-  if (sharedSettings) {
-    const ownSettings = [...listSettings(result)].filter(([name]) => !sharedSettings.has(name))
-    return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${settingsList(new Map(ownSettings))}<details><summary>Runs, clients, server and machine</summary>${runSection}${clientSection}${environmentDetails(result)}</details></section>`
-  }
+/** The runs, clients and environment of one of several results, with the settings that differ. */
+function foldedDetailCard({result, label}: ShownResult, sharedSettings: Settings): Markup {
+  const {runSection, clientSection} = renderDetailSections(result)
+  const ownSettings = [...listSettings(result)].filter(([name]) => !sharedSettings.has(name))
+  return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${settingsList(new Map(ownSettings))}<details><summary>Runs, clients, server and machine</summary>${runSection}${clientSection}${environmentDetails(result)}</details></section>`
+}
+
+/** The runs, clients and environment on the page of a single result. */
+function detailCards(result: BenchmarkResult): Markup {
+  const {runSection, clientSection} = renderDetailSections(result)
   return html`${runSection && html`<section class="card">${runSection}</section>`}<section class="card">${clientSection}</section><section class="card"><h2>Environment</h2>${environmentDetails(result)}</section>`
 }

@@ -315,10 +315,7 @@ export function runTable(result: BenchmarkResult): Markup {
     ],
   )
 
-  return table(
-    'Runs',
-    ['Run', 'Seconds', ...listHeads(columns)],
-    [...rows, ['All', '', ...summarize(result)]],
-    1,
-  )
+  const totalRows: Cells[] = [['All', '', ...summarize(result)]]
+  const head = ['Run', 'Seconds', ...listHeads(columns)]
+  return table('Runs', head, [...rows, ...totalRows], totalRows.length)
 }
