@@ -29,7 +29,7 @@ import type {ClientRole, GroupMember, RunTime} from '../plan/plan.ts'
 import {getConnectedUrl} from '../plan/servers.ts'
 import {type AgentFacts, type BenchServerFacts, measureServer} from '../result/result.ts'
 import type {GroupReport} from '../result/totals.ts'
-import {BenchClient, ClientRun} from '../workload/client.ts'
+import {BenchClient, ClientRun, WARM_UP} from '../workload/client.ts'
 import {MessagePool, type Workload, type WorkloadFacts} from '../workload/workload.ts'
 
 /** Everything that a group needs to start. It can be sent to another thread. */
@@ -79,7 +79,7 @@ export interface ClientGroup {
 /**
  * Prepares a run of groups that share counters and a pool.
  *
- * @param runNumber from 0; -1 is the warm-up
+ * @param runNumber from 0, or WARM_UP
  * @param shift for agents: by how many milliseconds the coordinator's clock is ahead
  */
 export async function prepareAll(
@@ -128,7 +128,7 @@ function describeLatency({kind, way}: BenchmarkPlan, role: ClientRole): string {
 function failIfDisconnectedAndBehind(client: BenchClient, run: ClientRun): void {
   const {number, share, dueMessages, tally, cancelled} = run
   const isBehind = share.rate !== undefined && tally.sent < dueMessages
-  if (client.isConnected || number < 0 || cancelled.aborted || !isBehind) return
+  if (client.isConnected || number === WARM_UP || cancelled.aborted || !isBehind) return
   throw new CliError('the connection was lost before all messages were sent', {
     exitCode: ExitCode.Partial,
   })

@@ -40,6 +40,7 @@ import {
 import {TimelineRecorder} from '../result/timeline.ts'
 import {combineRun, isLossMeasured, sum, toSpread} from '../result/totals.ts'
 import {listWarnings} from '../result/warnings.ts'
+import {WARM_UP} from '../workload/client.ts'
 import {toRunHash} from '../workload/messages.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {Agents} from './agent/agents.ts'
@@ -90,7 +91,7 @@ export type ConfirmedEnvironment = EngineEnvironment & {announcement: Announceme
 export type BenchmarkObserver = {
   /** All clients are connected. With --find-rate, this is called for each step. */
   clientsConnected?(agents: AgentFacts[], stream: WorkloadSetup['stream']): void
-  /** A run begins; the warm-up is -1. */
+  /** A run begins. It has a number from 0, or WARM_UP. */
   runBegins?(run: number, plan: BenchmarkPlan): void
   /** Called several times per second with the total and the milliseconds since the start. */
   progress?(messages: number, elapsed: number): void
@@ -279,7 +280,7 @@ class RunningBenchmark {
 
   async runAll(): Promise<Run[]> {
     const {warmup, repeat} = this.groupOptions.plan
-    if (warmup) await this.runOnce(-1)
+    if (warmup) await this.runOnce(WARM_UP)
 
     const runs: Run[] = []
     for (let i = 0; i < repeat && !this.earlyEnd && !this.hasLostAgent; i++) {
@@ -290,7 +291,7 @@ class RunningBenchmark {
     return runs
   }
 
-  /** @param runNumber from 0; -1 is the warm-up */
+  /** @param runNumber from 0, or WARM_UP */
   private async runOnce(runNumber: number): Promise<Run> {
     const {groupOptions, groups, env} = this
     const {plan} = groupOptions
@@ -316,7 +317,7 @@ class RunningBenchmark {
     const interrupted = this.earlyEnd?.interrupted ? true : undefined
     // The stamp in the bodies tells the messages of this run from others in the stream.
     const storedRun = {stamp: toRunHash(groupOptions.id, runNumber), elapsed: clock() - start}
-    const shouldReadStored = runNumber >= 0 && !this.earlyEnd
+    const shouldReadStored = runNumber !== WARM_UP && !this.earlyEnd
     const stored = shouldReadStored
       ? await this.setup.readStored?.(storedRun, env.signal)
       : undefined
@@ -417,9 +418,8 @@ class RunningBenchmark {
     const link = getLink(this.env.connection)
     // With --sleep or a low rate, nothing happens between two messages.
     const plannedPauseMs = 2 * Math.max(pause, rate ? 1000 / rate : 0)
-    const maxIdleMs =
-      (waitsForOtherPublisher && !hasMadeProgress ? FIRST_MESSAGE_WAIT_FACTOR : 1) * idleTimeout +
-      plannedPauseMs
+    const factor = waitsForOtherPublisher && !hasMadeProgress ? FIRST_MESSAGE_WAIT_FACTOR : 1
+    const maxIdleMs = factor * idleTimeout + plannedPauseMs
     if (idleMs > maxIdleMs) {
       this.stop({idle: goDuration(Math.round(maxIdleMs))})
     } else if (idleMs > link.timeout + plannedPauseMs && !waitsForOtherPublisher) {

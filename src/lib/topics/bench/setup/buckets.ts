@@ -79,7 +79,7 @@ async function setUpPutting(
 
   if (plan.bucket.purge) await purgeStream(api, info.config.name, {}, announcement)
   return {
-    facts: collectFacts(info, 0),
+    facts: collectFacts(info, NOT_COUNTED),
     stream: info.config,
     leader: info.cluster?.leader,
     target: info,
@@ -142,6 +142,8 @@ const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
   allow_direct: true,
 })
 
+const NOT_COUNTED = 0
+
 /** @param nameCount how many names from `0` on exist without a gap */
 const collectFacts = ({config}: StreamInfo, nameCount: number) => ({
   direct: config.allow_direct === true,
@@ -177,7 +179,7 @@ async function setUpGetting(
   // A run that ends by time, such as the warm-up, starts again after the last name. Only such a
   // run needs the number of names.
   if (plan.messages !== undefined && !plan.warmup) {
-    return {facts: collectFacts(info, 0), ...forResult}
+    return {facts: collectFacts(info, NOT_COUNTED), ...forResult}
   }
 
   const subjects = await listSubjects(api, info, wildcard)

@@ -5,6 +5,7 @@
 import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import {minInteger, minus, plus} from '#core/base/integers.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ApiError, ifFound} from '#core/jetstream/api/api-error.ts'
 import {
@@ -194,6 +195,9 @@ export function createConsumerConfig({
     ...(filter.length > 1 ? {filter_subjects: filter} : {}),
     ...(acks === 'none'
       ? {}
-      : {ack_wait: ackWait * 1e6, max_ack_pending: Math.max(MIN_ACK_PENDING, 2 * batch * clients)}),
+      : {
+          ack_wait: ackWait * NS_PER_MS,
+          max_ack_pending: Math.max(MIN_ACK_PENDING, 2 * batch * clients),
+        }),
   }
 }

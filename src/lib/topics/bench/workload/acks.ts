@@ -119,7 +119,8 @@ export class Acks {
       messageBytes,
       sentAt: this.confirmationAskedAt,
     })
-    client.send(this.sentEnd < this.bufferEnd ? operations.subarray(this.sentEnd) : operations)
+    const hasUnsent = this.sentEnd < this.bufferEnd
+    client.send(hasUnsent ? operations.subarray(this.sentEnd) : operations)
     this.bufferEnd = this.sentEnd = 0
     this.messageBytes = 0
     this.sequences = []
@@ -144,12 +145,8 @@ export class Acks {
   resend(hasReconnected: boolean): void {
     const now = clock()
     for (const batch of this.awaitingConfirmation.values()) {
-      if (
-        !hasReconnected &&
-        !isOverdue(this.client.connection, now - batch.sentAt, RESEND_AFTER_MS)
-      ) {
-        continue
-      }
+      const ageMs = now - batch.sentAt
+      if (!hasReconnected && !isOverdue(this.client.connection, ageMs, RESEND_AFTER_MS)) continue
       batch.sentAt = now
       this.client.send(batch.operations)
     }
@@ -178,9 +175,10 @@ export class Acks {
   }
 
   private takeConfirmation({chunk, subjectStart, subjectEnd, headersStart, start}: Frame): void {
-    // Only a status has headers. It means that there were no responders, for example during an
-    // election, so the batch is kept to be sent again.
-    if (headersStart < start) return
+    // A confirmation has no headers. A status has some, and means that there were no responders,
+    // for example during an election. The batch is then kept to be sent again.
+    const hasHeaders = headersStart < start
+    if (hasHeaders) return
 
     const number = Number(
       chunk.toString('latin1', subjectStart + this.inbox.length + 1, subjectEnd),

@@ -33,10 +33,10 @@ function createKeyChooser(
   if (randomKeyCount) return (messageNumber) => randomBelow(randomKeyCount, messageNumber)
   return (messageNumber) => {
     const {first, count} = client.currentRun.share
+    if (count < Infinity) return messageNumber
     // Without a number of messages the clients take turns: of 3 clients, the first has 0, 3, 6, …
-    return count < Infinity
-      ? messageNumber
-      : ((messageNumber - first) * plan.clients + member.client) % Math.max(1, keyCount)
+    const turn = messageNumber - first
+    return (turn * plan.clients + member.client) % Math.max(1, keyCount)
   }
 }
 

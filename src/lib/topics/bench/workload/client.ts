@@ -28,6 +28,9 @@ const ABANDON_AFTER_MS = 300
 /** With a rate, the last message is due when the time is up. It may be sent this much later. */
 const LAST_MESSAGE_GRACE_MS = 100
 
+/** The number of the run that warms up. The measured runs count from 0. */
+export const WARM_UP = -1
+
 /**
  * One run of one client. It can end in these stages, and `finish` is called in any case:
  * - over (`isOver`, `signal`): the time is up, or the run is cancelled. The client sends nothing
@@ -39,7 +42,7 @@ export class ClientRun {
   readonly tally: Tally
   /** The messages that this client sends or receives, and their rate. */
   readonly share: Share
-  /** The number of the run, from 0; the warm-up is -1. */
+  /** The number of the run from 0, or WARM_UP. */
   readonly number: number
   /** Aborted when the run is cancelled: by the user, by an error, or because nothing happens. */
   readonly cancelled: AbortSignal

@@ -201,7 +201,8 @@ class Puller implements Workload, Receiver<void> {
     const {delivery, queue, inbox, mode} = this
     const {run} = this.options.client
 
-    if (!delivery.read(frame)) {
+    const isMessage = delivery.read(frame)
+    if (!isMessage) {
       if (run) this.handleStatus(inbox.takeStatus(frame))
       return
     }
@@ -217,7 +218,8 @@ class Puller implements Workload, Receiver<void> {
     const {chunk, replyStart, replyEnd} = frame
     const sequence = Number(delivery.sequence)
     const bytes = frame.end - frame.headersStart
-    if (delivery.deliveries > 1 && this.countAndCheckIfDuplicate(run, sequence)) return
+    const isDuplicate = delivery.deliveries > 1 && this.countAndCheckIfDuplicate(run, sequence)
+    if (isDuplicate) return
 
     const storedAt = mode.serverOffset === undefined ? undefined : delivery.time - mode.serverOffset
     if (queue) {
@@ -264,12 +266,9 @@ class Puller implements Workload, Receiver<void> {
     if (this.acknowledges) this.acks.add(chunk, replyStart, replyEnd, sequence, bytes)
   }
 
-  private handleQueued({
-    reply,
-    sequence,
-    bytes,
-    storedAt,
-  }: QueuedMessage): Promise<void> | undefined {
+  /** The queue waits for a returned promise before it handles the next message. */
+  private handleQueued(message: QueuedMessage): Promise<void> | undefined {
+    const {reply, sequence, bytes, storedAt} = message
     recordLatency(this.options.client.currentRun, storedAt, clock())
     this.countAndAcknowledge(reply, 0, reply.length, sequence, bytes)
     if (this.awaitsEachConfirmation) return this.confirmAndRequest()

@@ -24,6 +24,7 @@ const LOST_AFTER_BEATS = 30
 const HEAD_BYTES = 64
 /** Maximum length of a message: the largest payload file as base64. */
 const MAX_MESSAGE_BYTES = 96 * 1024 * 1024
+const NEWLINE = 10
 
 /** The kinds of frames: a heartbeat, a piece that others follow, and the end of a message. */
 const BEAT = 'beat'
@@ -79,11 +80,10 @@ export class Channel {
     const bytes = Buffer.from(toJson(message))
     const maxPieceBytes = this.connection.info!.max_payload - HEAD_BYTES
     for (let at = 0; at < bytes.length; at += maxPieceBytes) {
-      this.publish(
-        ++this.sentPieces,
-        at + maxPieceBytes < bytes.length ? PIECE : LAST_PIECE,
-        bytes.subarray(at, at + maxPieceBytes),
-      )
+      const end = at + maxPieceBytes
+      const kind = end < bytes.length ? PIECE : LAST_PIECE
+      this.sentPieces++
+      this.publish(this.sentPieces, kind, bytes.subarray(at, end))
     }
   }
 
@@ -131,14 +131,14 @@ export class Channel {
     if (this.isClosed) return
 
     this.beatsSinceLastFrame = 0
-    const headEnd = data.indexOf(10)
+    const headEnd = data.indexOf(NEWLINE)
     const head = Buffer.from(data.subarray(0, Math.max(0, headEnd))).toString('latin1')
 
     const [number, kind] = head.split(' ')
     const expected = kind === BEAT ? this.receivedPieces : this.receivedPieces + 1
-    if (kind !== BEAT && kind !== PIECE && kind !== LAST_PIECE) {
-      this.closeAsLost('a control message is invalid')
-    } else if (Number(number) !== expected) this.closeAsLost('a control message was lost')
+    const isKnownKind = kind === BEAT || kind === PIECE || kind === LAST_PIECE
+    if (!isKnownKind) this.closeAsLost('a control message is invalid')
+    else if (Number(number) !== expected) this.closeAsLost('a control message was lost')
     else if (kind !== BEAT) this.addPiece(data.subarray(headEnd + 1), kind === LAST_PIECE)
   }
 

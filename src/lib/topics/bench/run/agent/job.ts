@@ -16,6 +16,7 @@ import {machineClock, sleep} from '../../measure/clock.ts'
 import {mergeIntervals} from '../../measure/latency-timeline.ts'
 import {sharedCounters} from '../../measure/tally.ts'
 import {worstLoad} from '../../result/totals.ts'
+import {WARM_UP} from '../../workload/client.ts'
 import {type ClientGroup, type GroupOptions, prepareAll} from '../client-group.ts'
 import {forwardEvents} from '../remote-group.ts'
 import {startOnThisMachine} from '../threads.ts'
@@ -194,9 +195,8 @@ export class AgentJob {
   private async prepare({number, shift}: {number: number; shift: number}): Promise<void> {
     const {groupOptions, groups} = this
     const {repeat} = groupOptions.plan
-    // Runs are numbered from 0, and -1 is the warm-up.
     const isValid =
-      Number.isInteger(number) && number >= -1 && number < repeat && Number.isFinite(shift)
+      Number.isInteger(number) && number >= WARM_UP && number < repeat && Number.isFinite(shift)
     if (groups.length === 0 || this.running || !isValid) {
       throw new Error('a run was ordered at the wrong time')
     }
@@ -225,7 +225,7 @@ export class AgentJob {
       const time = {start, duration: getRunDuration(plan, number)}
       const reports = await Promise.all(groups.map((group) => group.run(time)))
       const clients = reports.flatMap((report) => report.clients)
-      if (number >= 0) {
+      if (number !== WARM_UP) {
         this.finishedMessages += clients.reduce((sum, {messages}) => sum + messages, 0)
       }
       const server = reports.find((report) => report.server)?.server

@@ -148,24 +148,21 @@ class StepRunner {
     const warmupMessages = (rate * (plan.warmup ?? 0)) / 1000
     const fittingMessages = purgedCapacity / (plan.size + OVERHEAD_BYTES) - warmupMessages
     const isShortened = fittingMessages < (rate * durationMs) / 1000
+    // A step that would overfill the stream ends earlier, after the messages that fit.
     const stepFlags = [`--throughput=${rate}`, `--duration=${durationMs}ms`]
     if (isShortened) stepFlags.push(`--msgs=${Math.max(plan.clients, Math.floor(fittingMessages))}`)
 
     const {result, failure} = await this.runWithFlags(stepFlags, env)
+    const isFatal = failure !== undefined && FATAL_EXIT_CODES.includes(failure.exitCode)
     // This is thrown before `latestResult` is set, so that in the first step `findRate` throws it
     // too. Once there is a result, `findRate` returns errors together with it.
-    if (
-      failure &&
-      FATAL_EXIT_CODES.includes(failure.exitCode) &&
-      this.passedResultsByRate.size === 0
-    ) {
-      throw failure
-    }
+    if (isFatal && this.passedResultsByRate.size === 0) throw failure
     this.latestResult = result
     env.signal.throwIfAborted()
     if (result.agents?.some(({lost}) => lost)) throw failure
     // A stream that is not purged, or is full without a byte limit, stays full at any rate.
-    if (failure && purgedCapacity === Infinity && hasFullStream(result.runs)) throw failure
+    const canShortenSteps = purgedCapacity !== Infinity
+    if (failure && !canShortenSteps && hasFullStream(result.runs)) throw failure
 
     const step = this.judge.judge(rate, result, failure)
     if (isShortened && step.seconds < plan.duration! / 1000) {
