@@ -1,3 +1,6 @@
+// These workloads read a stream with get requests instead of a consumer. Each client reads its
+// `share` of the messages: `share.count` of them, from index `share.first`, which counts from 0.
+// That index is not a sequence: the sequence of the stream's first message is `facts.first`.
 import {CliError} from '#core/base/errors.ts'
 import {isObject, parseJson, toJson} from '#core/base/json.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
@@ -33,7 +36,7 @@ const STATUS_END_OF_BATCH = 204
 const STATUS_NOT_FOUND = 404
 const STATUS_NO_RESPONDERS = 503
 /** Digits of the largest exact number. */
-const DIGITS = 16
+const SEQUENCE_DIGITS = 16
 
 /**
  * `bench js get sync`: gets one message at a time, by sequence or, if sequences are missing, the
@@ -43,14 +46,14 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
   const {first, last, messages: storedMessages, direct, gaps} = facts as GetFacts
   const exchange = new Exchange(client, plan, {window: 1, isAnsweredOnce: true})
   const subject = `${client.api.prefix}.${direct ? 'DIRECT.GET' : 'STREAM.MSG.GET'}.${plan.stream.name}`
+  /** `judgeStatus` also sets this, when a message turns out to be deleted. */
   let hasGaps = gaps
-
-  /** With gaps: the sequence after the last received message. */
+  /** Where the next request starts. Without gaps, the index of the message decides instead. */
   let nextSequence = first
 
   /** Returns the function that makes requests `{"seq":N…`, with N filled in for each message. */
   const prepareRequests = (restOfBody: string) => {
-    const head = `{"seq":${'0'.repeat(DIGITS)}`
+    const head = `{"seq":${'0'.repeat(SEQUENCE_DIGITS)}`
     const template = {
       message: {subject, data: Buffer.from(head + restOfBody)},
       vary: [
@@ -59,7 +62,7 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
             writePadded(
               block,
               at + body + head.length,
-              DIGITS,
+              SEQUENCE_DIGITS,
               hasGaps ? nextSequence : first + (index % storedMessages),
             ),
       ],
@@ -67,8 +70,8 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
     return exchange.prepareMessages(template).make
   }
 
-  const getExactly = prepareRequests('}')
-  const getNext = prepareRequests(',"next_by_subj":">"}')
+  const makeGetBySequence = prepareRequests('}')
+  const makeGetNext = prepareRequests(',"next_by_subj":">"}')
 
   function judge(frame: Frame): ReplyVerdict {
     if (isNoResponders(frame)) return 'again'
@@ -99,7 +102,8 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
     return 'again'
   }
 
-  const make = (index: number, count: number) => (hasGaps ? getNext : getExactly)(index, count)
+  const make = (index: number, count: number) =>
+    (hasGaps ? makeGetNext : makeGetBySequence)(index, count)
   return {
     async work(run) {
       nextSequence = first + (run.share.first % Math.max(1, storedMessages))
@@ -116,11 +120,8 @@ const readSequence = ({headers}: Frame): number => {
 
 const RETRY_DELAY_MS = 250
 
-/**
- * The end of a batch: the sequence where the next batch starts, and the number of remaining
- * messages.
- */
-type BatchEnd = {next: number; left: number}
+/** Where the next batch starts, and how many matching messages the stream has from there. */
+type BatchEnd = {nextSequence: number; remaining: number}
 /** `again` means that the batch has to be requested again. */
 type BatchOutcome = BatchEnd | 'again'
 
@@ -129,7 +130,7 @@ type BatchOutcome = BatchEnd | 'again'
  * because a batch that is interrupted by a reconnect is requested again.
  */
 export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | 'batch'>): Workload {
-  const {first, messages: available} = facts as GetFacts
+  const {first, messages: storedMessages} = facts as GetFacts
   const {api, connection} = client
   const [filter = '>'] = plan.consumer?.filter ?? []
 
@@ -137,7 +138,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
   let requestNumber = 0
   let messages = 0
   let bytes = 0
-  let answeredAt = 0
+  let lastActivityAt = 0
   /** Resolves the promise of the current request. */
   let endBatch: (outcome: BatchOutcome) => void = () => {}
 
@@ -155,14 +156,17 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
 
       const {status, description} = reply
       const headers = frame.headers.toString('latin1')
-      const field = (name: string) =>
+      const readNumberHeader = (name: string) =>
         Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
 
       if (status === STATUS_END_OF_BATCH) {
-        endBatch({next: field('Last-Sequence') + 1, left: field('Num-Pending')})
+        endBatch({
+          nextSequence: readNumberHeader('Last-Sequence') + 1,
+          remaining: readNumberHeader('Num-Pending'),
+        })
       } else if (status === STATUS_NOT_FOUND) {
-        // No message is left, so `next` is not used.
-        endBatch({next: 0, left: 0})
+        // No message is left, so `nextSequence` is not used.
+        endBatch({nextSequence: 0, remaining: 0})
       } else if (status === STATUS_NO_RESPONDERS) {
         endBatch('again')
       } else {
@@ -172,16 +176,16 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
       }
     },
     chunk() {
-      answeredAt = clock()
+      lastActivityAt = clock()
       client.run?.tally.showPartialProgress(messages / plan.batch)
     },
   })
 
-  function get(seq: number, batch: number): Promise<BatchOutcome> {
+  function requestBatch(seq: number, batch: number): Promise<BatchOutcome> {
     const body = {seq, next_by_subj: filter, batch, max_bytes: chooseWindow(client, 'download')}
     messages = 0
     bytes = 0
-    answeredAt = clock()
+    lastActivityAt = clock()
 
     const {tally} = client.currentRun
     // The batch counts as sent now, so that it is unanswered if the run ends before it is complete.
@@ -195,24 +199,28 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
   }
 
   /** Returns the sequence at which the next batch starts. */
-  function countBatch({share, tally}: ClientRun, {next, left}: BatchEnd, since: number): number {
+  function countBatch(
+    {share, tally}: ClientRun,
+    {nextSequence, remaining}: BatchEnd,
+    requestedAt: number,
+  ): number {
     tally.addMessages(messages, bytes)
     // A batch can have fewer messages than were requested.
     tally.sent = tally.messages
-    if (messages > 0) tally.latencies.record(clock() - since)
+    if (messages > 0) tally.latencies.record(clock() - requestedAt)
 
-    if (left !== 0 || tally.messages >= share.count) return next
+    if (remaining !== 0 || tally.messages >= share.count) return nextSequence
     if (share.count < Infinity) throw new CliError('the stream has no more messages')
     return first
   }
 
   async function getAll(run: ClientRun): Promise<void> {
     const {share, tally, signal} = run
-    let next = first + (share.first % available)
+    let nextSequence = first + (share.first % storedMessages)
     while (tally.messages < share.count && !signal.aborted) {
-      const since = clock()
+      const requestedAt = clock()
       const outcome = client.isConnected
-        ? await get(next, Math.min(plan.batch, share.count - tally.messages))
+        ? await requestBatch(nextSequence, Math.min(plan.batch, share.count - tally.messages))
         : 'again'
 
       if (outcome === 'again') {
@@ -222,7 +230,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
         continue
       }
 
-      next = countBatch(run, outcome, since)
+      nextSequence = countBatch(run, outcome, requestedAt)
       if (plan.sleep) await waitExactly(plan.sleep, signal)
     }
   }
@@ -230,13 +238,13 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
   return {
     async work(run) {
       const check = onlyWhileConnected(client, (hasReconnected) => {
-        const isLate = isOverdue(connection, clock() - answeredAt, api.timeout)
+        const isLate = isOverdue(connection, clock() - lastActivityAt, api.timeout)
         if (isLate && !hasReconnected) checkLiveness(connection)
         if (isLate || hasReconnected) endBatch('again')
       })
 
       run.cancelled.addEventListener('abort', () => endBatch('again'), {once: true})
-      if (available > 0) await withPeriodicCheck(check, getAll(run))
+      if (storedMessages > 0) await withPeriodicCheck(check, getAll(run))
     },
   }
 }

@@ -1,3 +1,7 @@
+// `bench js pub atomic` publishes one batch at a time, which the server stores completely or not at
+// all (ADR-50). The last message of a batch is its commit. The latency is the time from the first
+// message to the answer to the commit. A client sends its `share` of all messages, so a message has
+// an index in the client's run, from 0, and one in the benchmark, which is `share.first` higher.
 import {randomBytes} from 'node:crypto'
 import {deferred} from '@nats-io/nats-core'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
@@ -15,7 +19,7 @@ import {getMaxWait} from './exchange.ts'
 import {createFrames, createTemplate, findDigitsEnd, messageIds} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
-const DIGITS = 10
+const BATCH_NUMBER_DIGITS = 10
 const RETRY_DELAY_MS = 100
 /** A header block ends with two line breaks. */
 const HEADERS_END_BYTES = 4
@@ -28,26 +32,22 @@ type BatchOutcome = 'stored' | 'again' | Error
 const hasCode = (outcome: BatchOutcome, code: number): boolean =>
   outcome instanceof ApiError && outcome.errCode === code
 
-/**
- * `bench js pub atomic`: one batch at a time (ADR-50), which is stored completely or not at all.
- * The latency is that of a batch, from its first message to the answer to its last one, the commit.
- */
 export const publishAtomic = (options: WorkloadOptions<'batch'>): Workload =>
   new AtomicPublisher(options)
 
 class AtomicPublisher implements Workload {
   private readonly options: WorkloadOptions<'batch'>
-  private readonly frames: BatchFrames
+  private readonly messages: BatchMessages
   private attempt: BatchAttempt | undefined
 
   constructor(options: WorkloadOptions<'batch'>) {
     const inbox = options.client.receiveReplies({
       message: (frame) => {
-        if (this.frames.isForCurrentBatch(frame)) this.attempt?.takeAnswer(frame)
+        if (this.messages.isForCurrentBatch(frame)) this.attempt?.takeAnswer(frame)
       },
     })
     this.options = options
-    this.frames = new BatchFrames(options, inbox)
+    this.messages = new BatchMessages(options, inbox)
   }
 
   work(run: ClientRun): Promise<void> {
@@ -56,10 +56,10 @@ class AtomicPublisher implements Workload {
 
   private async sendAll(run: ClientRun): Promise<void> {
     const {plan} = this.options
-    for (let done = 0; done < run.share.count && !run.isOver; ) {
-      const count = await this.sendUntilStored(run, done)
+    for (let finished = 0; finished < run.share.count && !run.isOver; ) {
+      const count = await this.sendUntilStored(run, finished)
       if (count === 0) return
-      done += count
+      finished += count
       if (plan.sleep) await waitExactly(plan.sleep, run.signal)
     }
   }
@@ -68,33 +68,37 @@ class AtomicPublisher implements Workload {
    * Sends a batch until it is stored or has failed. Returns its number of messages; 0 at the end of
    * the run.
    */
-  private async sendUntilStored(run: ClientRun, done: number): Promise<number> {
-    const {frames, options} = this
+  private async sendUntilStored(run: ClientRun, finishedBefore: number): Promise<number> {
+    const {messages, options} = this
     const {tally, pace} = run
     const maxWait = getMaxWait(options.plan)
-    while (pace && pace.countDue() <= done && !run.isOver) await pace.waitWithoutBursts(done)
-    const begun = clock()
-    const latencyStart = pace ? pace.latencyStart(done) : begun
+    while (pace && pace.countDue() <= finishedBefore && !run.isOver) {
+      await pace.waitWithoutBursts(finishedBefore)
+    }
+    const firstAttemptAt = clock()
+    const latencyStart = pace ? pace.latencyStart(finishedBefore) : firstAttemptAt
 
     for (let isRetry = false; ; isRetry = true) {
       await options.client.whenConnected(run)
-      this.attempt = new BatchAttempt(options, frames, run, done)
+      this.attempt = new BatchAttempt(options, messages, run, finishedBefore)
       const {outcome, count} = await this.attempt.send()
 
       // If only the answer to an earlier attempt was lost, the server finds duplicates.
       const hasDuplicates = hasCode(outcome, ErrorCode.AtomicPublishContainsDuplicateMessage)
-      if (outcome === 'stored' || (frames.ids && isRetry && hasDuplicates)) {
+      if (outcome === 'stored' || (messages.ids && isRetry && hasDuplicates)) {
         // The first message has as many bytes as those in the middle.
-        tally.addMessages(count, (count - 1) * frames.middle.bytes + frames.commit.bytes)
+        tally.addMessages(count, (count - 1) * messages.middle.bytes + messages.commit.bytes)
         tally.latencies.record(clock() - latencyStart)
         return count
       }
 
       if (run.isOver && outcome === 'again') return 0
-      if (outcome instanceof Error || clock() - begun > maxWait) {
-        const late = new Error(`the batch was not acknowledged within ${goDuration(maxWait)}`)
-        tally.sentUpTo(done + count)
-        tally.addErrors(count, outcome instanceof Error ? outcome : late)
+      if (outcome instanceof Error || clock() - firstAttemptAt > maxWait) {
+        const timeoutError = new Error(
+          `the batch was not acknowledged within ${goDuration(maxWait)}`,
+        )
+        tally.sentUpTo(finishedBefore + count)
+        tally.addErrors(count, outcome instanceof Error ? outcome : timeoutError)
         return count
       }
 
@@ -107,31 +111,32 @@ class AtomicPublisher implements Workload {
 /** One attempt to send a batch. */
 class BatchAttempt {
   private readonly client: BenchClient
-  private readonly frames: BatchFrames
+  private readonly messages: BatchMessages
   private readonly run: ClientRun
-  /** The number of messages of the run before this batch. */
+  /** The messages of the run before this batch, and so the index of its first one in the run. */
   private readonly finishedBefore: number
   private readonly reconnectsAtStart: number
   private readonly decision = deferred<BatchOutcome>()
+  /** Whether `decision` is resolved. An answer or `check` can do that while `send` is waiting. */
   private isDecided = false
   /** The number of messages of the batch, which the end of the run can lower. */
-  private count: number
-  private sent = 0
+  private batchSize: number
+  private sentInBatch = 0
   private sentSinceFlush = 0
   private lastSentAt = clock()
 
   constructor(
     {client, plan}: WorkloadOptions<'batch'>,
-    frames: BatchFrames,
+    messages: BatchMessages,
     run: ClientRun,
     finishedBefore: number,
   ) {
     this.client = client
-    this.frames = frames
+    this.messages = messages
     this.run = run
     this.finishedBefore = finishedBefore
     this.reconnectsAtStart = client.reconnects
-    this.count = Math.min(plan.batch, run.share.count - finishedBefore)
+    this.batchSize = Math.min(plan.batch, run.share.count - finishedBefore)
   }
 
   /**
@@ -141,33 +146,33 @@ class BatchAttempt {
   async send(): Promise<{outcome: BatchOutcome; count: number}> {
     const {run, finishedBefore} = this
     const {pace} = run
-    this.frames.beginBatch(run.share.first + finishedBefore)
+    this.messages.beginBatch(run.share.first + finishedBefore)
 
-    while (this.sent < this.count && !this.isDecided) {
+    while (this.sentInBatch < this.batchSize && !this.isDecided) {
       const isOnSchedule = pace && !run.isOver
-      const due = isOnSchedule ? pace.countDue() - finishedBefore - this.sent : Infinity
+      const dueCount = isOnSchedule ? pace.countDue() - finishedBefore - this.sentInBatch : Infinity
       if (run.isOver) {
-        if (this.sent === 0) return {outcome: 'again', count: 0}
+        if (this.sentInBatch === 0) return {outcome: 'again', count: 0}
         // Make the next message the commit.
-        this.count = this.sent + 1
-      } else if (pace && due < 1) {
-        await pace.waitWithoutBursts(finishedBefore + this.sent)
+        this.batchSize = this.sentInBatch + 1
+      } else if (pace && dueCount < 1) {
+        await pace.waitWithoutBursts(finishedBefore + this.sentInBatch)
         continue
       }
 
-      this.writeNext(due)
-      const isLinkFull = this.sent !== this.count && this.countSendable() <= 0
+      this.writeNext(dueCount)
+      const isLinkFull = this.sentInBatch !== this.batchSize && this.countRoomOnLink() <= 0
       if (isLinkFull) {
         this.sentSinceFlush = 0
         await run.waitUnlessAbandoned(this.client.connection.flush())
-        run.tally.showPartialProgress(this.sent / this.count)
+        run.tally.showPartialProgress(this.sentInBatch / this.batchSize)
       }
     }
 
-    return {outcome: await this.decision, count: this.count}
+    return {outcome: await this.decision, count: this.batchSize}
   }
 
-  /** Takes the answer to the commit or the first message. `accepted` lets the batch continue. */
+  /** Takes the answer to the commit or the first message. After `accepted`, the batch goes on. */
   takeAnswer(frame: Frame): void {
     const answer = readOutcome(frame)
     if (answer.kind === 'stored') {
@@ -182,7 +187,7 @@ class BatchAttempt {
   /** To be called regularly. Gives up if the answer can no longer be expected. */
   check(): void {
     const {connection, api, isConnected, reconnects} = this.client
-    const isCommitted = this.sent === this.count
+    const isCommitted = this.sentInBatch === this.batchSize
     if (!isConnected || reconnects !== this.reconnectsAtStart || this.run.isAbandoned) {
       this.decide('again')
     } else if (isCommitted && isOverdue(connection, clock() - this.lastSentAt, api.timeout)) {
@@ -197,94 +202,95 @@ class BatchAttempt {
     this.decision.resolve(outcome)
   }
 
-  /** Writes the first message, up to `due` messages of the middle, or the commit. */
-  private writeNext(due: number): void {
-    const {first, middle, commit} = this.frames
-    const sendable = Math.max(1, this.countSendable())
-    const beforeCommit = this.count - 1 - this.sent
+  /** Writes the first message, up to `dueCount` messages of the middle, or the commit. */
+  private writeNext(dueCount: number): void {
+    const {first, middle, commit} = this.messages
+    const room = Math.max(1, this.countRoomOnLink())
+    const beforeCommit = this.batchSize - 1 - this.sentInBatch
     if (beforeCommit === 0) this.write(commit.frames, 1)
-    else if (this.sent === 0) this.write(first.frames, 1)
-    else this.write(middle.frames, Math.min(beforeCommit, due, sendable, middle.frames.perBlock))
+    else if (this.sentInBatch === 0) this.write(first.frames, 1)
+    else this.write(middle.frames, Math.min(beforeCommit, dueCount, room, middle.frames.perBlock))
   }
 
   private write(frames: Frames, count: number): void {
     const {share, tally} = this.run
-    this.client.send(frames.make(share.first + this.finishedBefore + this.sent, count))
-    this.sent += count
-    tally.sentUpTo(this.finishedBefore + this.sent)
+    this.client.send(frames.make(share.first + this.finishedBefore + this.sentInBatch, count))
+    this.sentInBatch += count
+    tally.sentUpTo(this.finishedBefore + this.sentInBatch)
     this.sentSinceFlush += count
     this.lastSentAt = clock()
   }
 
-  private countSendable(): number {
-    return countSendable(this.client, this.frames.middle.frames.size, this.sentSinceFlush)
+  private countRoomOnLink(): number {
+    return countSendable(this.client, this.messages.middle.frames.size, this.sentSinceFlush)
   }
 }
 
-type Framed = ReturnType<typeof createFrames>
+type EncodedMessage = ReturnType<typeof createFrames>
 
 /**
- * The three kinds of messages of a batch. They are framed once, with zeros in place of the numbers
+ * The three kinds of messages of a batch. They are encoded once, with zeros in place of the numbers
  * of the batch and the message, which are filled in at each write.
  */
-class BatchFrames {
+class BatchMessages {
   /** The answer to the first message reports whether the batch is possible. */
-  readonly first: Framed
-  readonly middle: Framed
-  readonly commit: Framed
-  /** Set with --dedup. */
+  readonly first: EncodedMessage
+  readonly middle: EncodedMessage
+  readonly commit: EncodedMessage
+  /** The message IDs of --dedup; undefined without that flag. */
   readonly ids: ReturnType<typeof messageIds>
   private readonly options: WorkloadOptions<'batch'>
   private readonly body: ReturnType<typeof getBody>
   /** The server stores the headers with each message, so this is short. */
   private readonly idPrefix = randomBytes(6).toString('base64url')
-  /** The number of the current batch, and of its first message. */
+  /** `beginBatch` sets both for each attempt. The number is in the batch ID and reply subjects. */
   private batchNumber = 0
-  private firstIndex = 0
+  private firstBenchmarkIndex = 0
 
   constructor(options: WorkloadOptions<'batch'>, inbox: string) {
-    const reply = `${inbox}.${'0'.repeat(DIGITS)}`
+    const reply = `${inbox}.${'0'.repeat(BATCH_NUMBER_DIGITS)}`
     this.options = options
     this.body = getBody(options)
     this.ids = messageIds(options.client, options.plan)
-    this.first = this.frame([], 1, reply)
-    this.middle = this.frame([], options.plan.batch)
-    this.commit = this.frame(['Nats-Batch-Commit:1'], 1, reply)
+    this.first = this.encode([], 1, reply)
+    this.middle = this.encode([], options.plan.batch)
+    this.commit = this.encode(['Nats-Batch-Commit:1'], 1, reply)
   }
 
-  beginBatch(firstIndex: number): void {
+  beginBatch(firstBenchmarkIndex: number): void {
     this.batchNumber++
-    this.firstIndex = firstIndex
+    this.firstBenchmarkIndex = firstBenchmarkIndex
   }
 
   isForCurrentBatch(answer: Frame): boolean {
-    return Number(answer.subject.slice(-DIGITS)) === this.batchNumber
+    return Number(answer.subject.slice(-BATCH_NUMBER_DIGITS)) === this.batchNumber
   }
 
   /** Encodes one kind of message. The function in `vary` fills in the numbers of each copy. */
-  private frame(extraHeaders: string[], maxPerBlock: number, reply?: string): Framed {
+  private encode(extraHeaders: string[], maxPerBlock: number, reply?: string): EncodedMessage {
     const {client, plan} = this.options
     const sequenceDigits = String(plan.batch).length
     // The sequence must be the last header, because its digits are found from the start of the
     // body.
     const headers = [
-      `Nats-Batch-Id:${this.idPrefix}${'0'.repeat(DIGITS)}`,
+      `Nats-Batch-Id:${this.idPrefix}${'0'.repeat(BATCH_NUMBER_DIGITS)}`,
       ...extraHeaders,
       `Nats-Batch-Sequence:${'0'.repeat(sequenceDigits)}`,
     ]
 
     const {message, vary} = createTemplate(client, plan, this.body, {headers, ids: this.ids})
     vary.push((offsets) => {
-      const idEnd = offsets.headers + findDigitsEnd(message.headers!, this.idPrefix, DIGITS)
+      const idEnd =
+        offsets.headers + findDigitsEnd(message.headers!, this.idPrefix, BATCH_NUMBER_DIGITS)
       return (block, at, index) => {
-        writeDigits(block, at + idEnd, DIGITS, this.batchNumber)
+        writeDigits(block, at + idEnd, BATCH_NUMBER_DIGITS, this.batchNumber)
         writeDigits(
           block,
           at + offsets.body - HEADERS_END_BYTES,
           sequenceDigits,
-          index - this.firstIndex + 1,
+          index - this.firstBenchmarkIndex + 1,
         )
-        if (reply) writeDigits(block, at + offsets.replyEnd, DIGITS, this.batchNumber)
+        if (reply) writeDigits(block, at + offsets.replyEnd, BATCH_NUMBER_DIGITS, this.batchNumber)
       }
     })
     return createFrames(client, {message: {...message, reply}, vary}, maxPerBlock)

@@ -31,26 +31,26 @@ function publishWithStamps(options: WorkloadOptions<'batch'>): Workload {
     recorder.sent = Math.max(recorder.sent, stamp.index + 1)
     writeStamp(block, at + body, stamp)
   })
-  const framed = exchange.prepareMessages(template)
+  const messages = exchange.prepareMessages(template)
 
   /** Records an answer. Returns the bytes to count, `again` to retry, or the stream's refusal. */
-  function judge(frame: Frame, index: number, now: number): ReplyVerdict {
+  function judge(frame: Frame, indexInRun: number, now: number): ReplyVerdict {
     const sequence = readPlainAck(frame)
     if (sequence > 0) {
-      recorder.acknowledge(index, sequence)
+      recorder.acknowledge(indexInRun, sequence)
     } else {
       const outcome = readOutcome(frame)
       if (outcome.kind === 'refused') {
-        recorder.refuse(index)
+        recorder.refuse(indexInRun)
         return outcome.error
       }
 
       if (outcome.kind !== 'stored') return 'again'
-      recorder.acknowledge(index, Number(outcome.ack.seq), outcome.ack.duplicate)
+      recorder.acknowledge(indexInRun, Number(outcome.ack.seq), outcome.ack.duplicate)
     }
 
     recorder.pauses.record(now - client.currentRun.tally.started)
-    return framed.bytes
+    return messages.bytes
   }
 
   return {
@@ -60,7 +60,7 @@ function publishWithStamps(options: WorkloadOptions<'batch'>): Workload {
       tally.recorder = recorder
     },
     async work(run) {
-      await exchange.run(run, {...framed, judge})
+      await exchange.run(run, {...messages, judge})
       // A pause is recorded by the acknowledgement that ends it. If the run ends without one, the
       // time since the last acknowledgement is a pause too.
       const isLastUnanswered = recorder
@@ -81,8 +81,8 @@ const isDigit = (byte = 0) => byte >= 48 && byte <= 57
 function readPlainAck({chunk, start, end}: Frame): number {
   if (end - start <= STREAM_FIELD.length || !hasBytes(chunk, start, STREAM_FIELD)) return 0
 
-  let digits = end - 1
-  while (isDigit(chunk[digits - 1])) digits--
-  const isSequence = hasBytes(chunk, digits - SEQUENCE_FIELD.length, SEQUENCE_FIELD)
-  return isSequence ? readDigits(chunk, digits, end - 1) : 0
+  let digitsStart = end - 1
+  while (isDigit(chunk[digitsStart - 1])) digitsStart--
+  const isSequence = hasBytes(chunk, digitsStart - SEQUENCE_FIELD.length, SEQUENCE_FIELD)
+  return isSequence ? readDigits(chunk, digitsStart, end - 1) : 0
 }

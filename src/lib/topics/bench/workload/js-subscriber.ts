@@ -26,30 +26,31 @@ export type StreamSubscriberOptions = WorkloadOptions<'subject' | 'stream' | 'ba
 
 const RETRY_MS = 100
 const DRAIN_CHECK_MS = 100
-/** How long a subscriber continues after a run was stopped, to find out what is lost. */
-const STOP_MS = 2000
+/** A subscriber continues for this time, to find out which messages are lost. */
+const READ_AFTER_INTERRUPT_MS = 2000
 
 /**
  * A subscriber of `js pubsub`: reads all messages with its own durable consumer, until the
- * publishers are done and the server has nothing more to deliver.
+ * publishers are done and the server has nothing more to deliver. It is then "drained". A publisher
+ * begins each body with a stamp, which has the run, the publisher, the index and the start time.
  */
 export class StreamSubscriber implements Workload, Receiver<void> {
   private readonly options: StreamSubscriberOptions
-  private readonly consumer: string
+  private readonly consumerName: string
   private readonly delivery = new Delivery()
   private readonly inbox: PullInbox
   private readonly acks: Acks
   private recorder = new SubscriberRecorder()
-  /** Identifies this run in the stamps, with which the bodies of its messages begin. */
+  /** Identifies this run in the stamps. */
   private runHash = 0
-  /** When the current chunk arrived; 0 before its first frame. */
+  /** The time of the current read of the socket. `message` sets it, and `chunk` resets it to 0. */
   private chunkTime = 0
 
   constructor(options: StreamSubscriberOptions) {
     const {plan, client, facts, member} = options
     const consumer = getSubscriberConsumer(plan, facts.consumer!, member.client)
     this.options = options
-    this.consumer = consumer.name
+    this.consumerName = consumer.name
     // The facts only have the template of all consumers, and the inbox needs this client's own.
     this.inbox = new PullInbox({...options, facts: {consumer}}, this)
     this.acks = new Acks(client, {coversAll: false, onConfirmed() {}})
@@ -67,23 +68,25 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const {tally, cancelled} = run
     const finished = new AbortController()
     const check = onlyWhileConnected(this.options.client, (hasReconnected) =>
-      this.recover(hasReconnected),
+      this.resendWhatWasLost(hasReconnected),
     )
     inbox.openAnew()
     this.requestMore()
 
     try {
-      const stopTimeIsUp = whenAborted(cancelled).then(() => sleep(STOP_MS, finished.signal))
-      const drainedOrStopped = Promise.race([
+      const interruptTimeIsUp = whenAborted(cancelled).then(() =>
+        sleep(READ_AFTER_INTERRUPT_MS, finished.signal),
+      )
+      const drainedOrInterrupted = Promise.race([
         this.waitUntilDrained(run, finished.signal),
-        stopTimeIsUp,
+        interruptTimeIsUp,
       ])
-      await withPeriodicCheck(check, drainedOrStopped)
+      await withPeriodicCheck(check, drainedOrInterrupted)
     } finally {
       finished.abort()
     }
 
-    // The subscriber was stopped while it was waiting, so no delivery has ended its last pause.
+    // The run was interrupted while the subscriber waited, so no delivery has ended its last pause.
     if (!recorder.isDrained) recorder.pauses.record(clock() - tally.started)
     inbox.close().catch(() => {})
     this.acks.reset()
@@ -94,12 +97,12 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const {recorder} = this
     await published
 
-    // The end must not move when other clients keep publishing on the subject.
-    let end = Infinity
+    // The lowest result counts, because other clients may keep publishing on the subject.
+    let lastSequence = Infinity
     const isDrained = async () => {
       try {
-        end = Math.min(end, await this.findLastSequence())
-        return await this.isDeliveredUpTo(end)
+        lastSequence = Math.min(lastSequence, await this.findLastSequence())
+        return await this.isDeliveredUpTo(lastSequence)
       } catch (error) {
         if (isDenied(error)) throw error
         // A stream that is gone delivers nothing more. After other errors, such as a missing
@@ -128,18 +131,18 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   }
 
   /** Whether the consumer will deliver nothing more up to a sequence. */
-  private async isDeliveredUpTo(end: number): Promise<boolean> {
+  private async isDeliveredUpTo(lastSequence: number): Promise<boolean> {
     const {client, plan} = this.options
-    const info = await consumerInfo(client.api, plan.stream.name, this.consumer)
+    const info = await consumerInfo(client.api, plan.stream.name, this.consumerName)
     const isIdle = Number(info.num_pending) === 0 && Number(info.num_ack_pending) === 0
-    if (end === 0) return isIdle
+    if (lastSequence === 0) return isIdle
     // If the last message has not arrived, being idle is not enough: the replica of the consumer
     // may not have that message yet.
-    if (this.recorder.highestSequence < end) {
-      return isIdle && (info.delivered?.stream_seq ?? 0) >= end
+    if (this.recorder.highestSequence < lastSequence) {
+      return isIdle && (info.delivered?.stream_seq ?? 0) >= lastSequence
     }
-    // A consumer is never idle while others keep publishing, but its ack floor passes the end.
-    return isIdle || (info.ack_floor?.stream_seq ?? 0) >= end
+    // A consumer is never idle while others keep publishing, but its ack floor passes the sequence.
+    return isIdle || (info.ack_floor?.stream_seq ?? 0) >= lastSequence
   }
 
   message(frame: Frame): void {
@@ -156,10 +159,10 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     // Messages of abandoned requests are deliveries, too.
     if (inbox.isCurrentResponse(frame)) inbox.countMessage(frame)
     this.acks.add(frame.chunk, frame.replyStart, frame.replyEnd, Number(delivery.sequence), 0)
-    this.count(frame, run)
+    this.countDelivery(frame, run)
   }
 
-  private count({chunk, headersStart, start, end}: Frame, {tally}: ClientRun): void {
+  private countDelivery({chunk, headersStart, start, end}: Frame, {tally}: ClientRun): void {
     const {delivery, recorder} = this
     const isNewSequence = recorder.addDelivery(delivery)
     if (!isStamp(chunk, start, end, this.runHash)) return
@@ -205,7 +208,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   }
 
   /** Called periodically. Repeats the acknowledgements and requests that were lost. */
-  private recover(hasReconnected: boolean): void {
+  private resendWhatWasLost(hasReconnected: boolean): void {
     this.acks.resend(hasReconnected)
     if (hasReconnected || this.inbox.checkIfLost()) this.inbox.openAnew()
     this.requestMore()

@@ -23,10 +23,10 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
   if (plan.way === 'request') return request(options, MAX_REQUESTS)
   if (!receiving) return new LatencyMeter(options)
 
-  const remote = await BenchClient.open(receiving, reporter)
-  remote.failed.catch(client.fail)
-  const meter = new LatencyMeter(options, remote)
-  await meter.waitUntilReached(remote)
+  const receivingClient = await BenchClient.open(receiving, reporter)
+  receivingClient.failed.catch(client.fail)
+  const meter = new LatencyMeter(options, receivingClient)
+  await meter.waitUntilReached(receivingClient)
   return meter
 }
 
@@ -36,21 +36,23 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
  */
 class LatencyMeter implements Workload, Receiver<void> {
   private readonly client: BenchClient
-  /** A second connection, to another server. If there is one, it receives the messages. */
-  private readonly remote: BenchClient | undefined
+  /** A second connection, to another server. Without one, `client` receives the messages. */
+  private readonly receivingClient: BenchClient | undefined
   private readonly benchmarkId: string
   /** Each client has its own subject. */
   private readonly subject: string
   private readonly frames: Frames
   private readonly messageBytes: number
-  private readonly starts = new LatencyStarts()
+  private readonly latencyStarts = new LatencyStarts()
+  /** `prepare` sets these two for each run. */
   private runHash = 0
-  private received = new ReceivedNumbers()
+  private receivedIndexes = new ReceivedNumbers()
+  /** A probe of `waitUntilReached` counts, too. */
   private hasReceivedAny = false
-  /** When the current read of the socket arrived; 0 before its first message. */
+  /** The time of the current read of the socket. `message` sets it, and `chunk` resets it to 0. */
   private chunkTime = 0
 
-  constructor(options: WorkloadOptions, remote?: BenchClient) {
+  constructor(options: WorkloadOptions, receivingClient?: BenchClient) {
     const {plan, client, member, id} = options
     const subject = `${plan.subject}.${member.client}`
     const template = createTemplate(client, {...plan, subject}, getBody(options))
@@ -60,30 +62,30 @@ class LatencyMeter implements Workload, Receiver<void> {
     const {frames, bytes} = createFrames(client, template, MAX_PER_WRITE)
 
     this.client = client
-    this.remote = remote
+    this.receivingClient = receivingClient
     this.benchmarkId = id
     this.subject = subject
     this.frames = frames
     this.messageBytes = bytes
-    const subscriber = remote ?? client
+    const subscriber = receivingClient ?? client
     subscriber.receive(plan.subjects === undefined ? subject : `${subject}.*`, this)
   }
 
   /**
-   * Sends probes until the servers have exchanged the subscription.
+   * Sends test messages (probes) until the server of `client` has learnt of the subscription.
    *
    * @throws CliError if none arrives in time
    */
-  async waitUntilReached(remote: BenchClient): Promise<void> {
+  async waitUntilReached(receivingClient: BenchClient): Promise<void> {
     const {client} = this
-    await remote.connection.flush()
+    await receivingClient.connection.flush()
     const stopProbes = startProbes(client, this.subject)
-    const probing = waitForProbes(remote, () => this.hasReceivedAny)
+    const probing = waitForProbes(receivingClient, () => this.hasReceivedAny)
     await Promise.race([probing, client.failed]).finally(stopProbes)
     if (this.hasReceivedAny) return
 
     const from = client.connection.getServer()
-    const to = remote.connection.getServer()
+    const to = receivingClient.connection.getServer()
     throw new CliError(
       `messages from ${from} do not reach ${to} within ${goDuration(client.api.timeout)}`,
       {
@@ -95,7 +97,7 @@ class LatencyMeter implements Workload, Receiver<void> {
 
   prepare({number}: ClientRun): void {
     this.runHash = toRunHash(this.benchmarkId, number)
-    this.received = new ReceivedNumbers()
+    this.receivedIndexes = new ReceivedNumbers()
   }
 
   work(run: ClientRun): Promise<void> {
@@ -106,18 +108,18 @@ class LatencyMeter implements Workload, Receiver<void> {
     const {run} = this.client
     this.hasReceivedAny = true
     if (!run) return
-    const index = readMarkedIndex(chunk, start, end, this.runHash)
-    if (index === undefined) return
+    const indexInRun = readMarkedIndex(chunk, start, end, this.runHash)
+    if (indexInRun === undefined) return
 
     const {tally, pace} = run
-    const isNew = this.received.add(index)
+    const isNew = this.receivedIndexes.add(indexInRun)
     if (!isNew) {
       tally.duplicates++
       return
     }
 
     this.chunkTime ||= clock()
-    tally.latencies.record(this.chunkTime - this.starts.get(pace!, index))
+    tally.latencies.record(this.chunkTime - this.latencyStarts.get(pace!, indexInRun))
     tally.addMessages(1, this.messageBytes, this.chunkTime)
   }
 
@@ -142,7 +144,7 @@ class LatencyMeter implements Workload, Receiver<void> {
       const count = Math.min(pace.countDue() - sent, share.count - sent, frames.perBlock, sendable)
       if (count < 1) continue
 
-      this.starts.noteSent(pace, sent, count)
+      this.latencyStarts.noteSent(pace, sent, count)
       if (client.isConnected) client.send(frames.make(share.first + sent, count))
       else tally.lost += count
       tally.sent += count
@@ -151,31 +153,31 @@ class LatencyMeter implements Workload, Receiver<void> {
 
   /** Waits for the messages in flight, and counts those that do not arrive. */
   private async countLost(run: ClientRun): Promise<void> {
-    const {client, remote} = this
+    const {client, receivingClient} = this
     const {tally} = run
-    const isMissing = () => tally.messages < tally.sent && this.isActive(run)
+    const expectsMore = () => tally.messages < tally.sent && this.isActive(run)
     // Messages arrive before the PONG, or were lost with the connection.
-    while (isMissing()) {
-      const isConfirmed = await client.connection.flush().then(
+    while (expectsMore()) {
+      const hasPong = await client.connection.flush().then(
         () => true,
         () => false,
       )
-      if (isConfirmed) break
+      if (hasPong) break
       await client.whenConnected()
     }
 
-    if (remote) await waitForLate(remote, run, isMissing)
+    if (receivingClient) await waitForLate(receivingClient, run, expectsMore)
 
-    // What an interrupted run has stopped waiting for may still arrive.
+    // An abandoned run has stopped waiting early, so its missing messages need not be lost.
     if (this.isActive(run) && !run.isAbandoned) tally.lost = tally.sent - tally.messages
   }
 
-  /** The loops of an abandoned run continue in the background, until this is false. */
+  /** After an interrupt, `work` can return before its loops. They end when this is false. */
   private isActive(run: ClientRun): boolean {
     return this.client.run === run && !this.client.connection.isClosed()
   }
 
   async close(): Promise<void> {
-    return this.remote?.close()
+    return this.receivingClient?.close()
   }
 }

@@ -18,14 +18,13 @@ import type {WorkloadOptions} from './workload.ts'
  */
 export class PullInbox {
   isOpen = false
-  /** No requests before this time. */
-  private waitUntil = 0
+  private pausedUntil = 0
   private readonly options: WorkloadOptions<'stream'>
   private readonly consumer: ConsumerConfig
   private readonly receiver: Receiver<void>
   private subscription: Subscription | undefined
-  /** The ID of the subscription, which each of its frames has. */
-  private sid = -1
+  /** Each frame has the ID of its subscription. */
+  private subscriptionId = -1
   private requests: PullRequests | undefined
   /** The number of requests on this subscription, and of responses to them. */
   private requestCount = 0
@@ -33,16 +32,16 @@ export class PullInbox {
   /** Whether each request asks for one message, because further responses would not arrive. */
   private getsOneResponseOnly = false
   /** Without a response for this time, the requests count as lost. */
-  private maxSilence = 0
+  private maxSilenceMs = 0
   /**
-   * The batch of the last request, if it asked for all bytes that the consumer allows. If not even
-   * one message fits into such a request, no other request can help, and its status is a refusal.
+   * The batch size of the last request, if its `max_bytes` was the consumer's maximum. If such a
+   * request delivers nothing because a message is too large, `readStatus` reports a refusal.
    */
   private batchAtByteLimit: number | undefined
   /**
    * The time of the last request or response; Infinity before the first request, and when closed.
    */
-  private heardAt = Infinity
+  private lastActivityAt = Infinity
 
   constructor(options: WorkloadOptions<'stream'>, receiver: Receiver<void>) {
     this.options = options
@@ -64,9 +63,9 @@ export class PullInbox {
    * Subscribes to a new inbox, and forgets the requests on the previous one. The client keeps its
    * pin, with which a priority group sends all messages to one client (ADR-42).
    *
-   * @param pause milliseconds before the next request
+   * @param pauseMs the time before the next request is allowed
    */
-  openAnew(pause = 0): void {
+  openAnew(pauseMs = 0): void {
     const {plan, client} = this.options
     this.subscription?.drain().catch(() => {})
     const inbox = createInbox(inboxPrefix(client.connection))
@@ -78,26 +77,26 @@ export class PullInbox {
       this.requests?.pin,
     )
     this.subscription = client.receive(`${inbox}.*`, this.receiver)
-    this.sid = this.subscription.getID()
+    this.subscriptionId = this.subscription.getID()
     this.isOpen = true
-    this.waitUntil = clock() + pause
+    this.pausedUntil = clock() + pauseMs
     this.requestCount = this.responseCount = 0
-    this.heardAt = Infinity
+    this.lastActivityAt = Infinity
   }
 
   /** Whether a frame is a response to the current requests. */
   isCurrentResponse({sid}: Frame): boolean {
-    return sid === this.sid
+    return sid === this.subscriptionId
   }
 
   get canAsk(): boolean {
-    return this.isOpen && this.options.client.isConnected && clock() >= this.waitUntil
+    return this.isOpen && this.options.client.isConnected && clock() >= this.pausedUntil
   }
 
   /** Resolves when no more messages arrive. */
   async close(): Promise<void> {
     this.isOpen = false
-    this.heardAt = Infinity
+    this.lastActivityAt = Infinity
     if (this.expected > 0) await this.subscription?.drain()
     else this.subscription?.unsubscribe()
   }
@@ -117,8 +116,8 @@ export class PullInbox {
     const {body, times, maxSilence} = planRequest(this.consumer, limits, plan.batch)
     this.batchAtByteLimit =
       body.max_bytes === Number(this.consumer.max_bytes) ? body.batch : undefined
-    this.maxSilence = maxSilence
-    this.heardAt = clock()
+    this.maxSilenceMs = maxSilence
+    this.lastActivityAt = clock()
     this.requestCount += times
     this.openRequests.send(body, times)
     return body.batch * times
@@ -160,11 +159,11 @@ export class PullInbox {
   }
 
   /**
-   * Restarts the wait after which the requests count as lost. Call it for each chunk with a
-   * response.
+   * Restarts the wait after which the requests count as lost. Call it after each read of the socket
+   * that had a response.
    */
   noteActivity(): void {
-    if (this.heardAt < Infinity) this.heardAt = clock()
+    if (this.lastActivityAt < Infinity) this.lastActivityAt = clock()
   }
 
   /**
@@ -173,8 +172,10 @@ export class PullInbox {
    */
   checkIfLost(): boolean {
     const {client} = this.options
-    const silence = clock() - this.heardAt
-    if (this.expected === 0 || !isOverdue(client.connection, silence, this.maxSilence)) return false
+    const silence = clock() - this.lastActivityAt
+    if (this.expected === 0 || !isOverdue(client.connection, silence, this.maxSilenceMs)) {
+      return false
+    }
     checkLiveness(client.connection)
     // An import from another account can let only the first response to each request through.
     const gotOnlyFirst = this.responseCount > 0 && this.responseCount <= this.requestCount

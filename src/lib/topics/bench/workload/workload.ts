@@ -1,8 +1,8 @@
-// This folder has what one client does in a benchmark: its `Workload`. The client must cost far
-// less than what it measures, so it frames messages once, and needs no promise for each. It
-// receives through a `Receiver`, whose `message` is called for each message with offsets into a
-// buffer. Its `chunk` is called after each read of the socket, so that the clock is read and
-// answers are written once for many messages.
+// A `Workload` is what one client does in a benchmark. A `WorkloadSetup` prepares a stream or
+// bucket before the clients start, and gives them `WorkloadFacts` about it.
+// A client must cost far less than what it measures, so it encodes messages once, and creates no
+// promise for each. Its `Receiver` gets `message` for each message, with offsets into a buffer, and
+// `chunk` after each read of the socket. So it reads the clock and answers once for many messages.
 
 import {setCheckInterval} from '#core/base/timer.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
@@ -16,11 +16,11 @@ import type {GroupMember, SettingName, SettingsWith} from '../plan/plan.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 
 /**
- * Facts about a stream or bucket, which the setup of a kind collects for its workloads. They are
- * sent to agents that can have another version, so the names of the fields must not change.
+ * Each kind of benchmark sets only the facts that it needs. They are sent to the processes of
+ * `nats bench agent`, which can have another version, so the names of the fields must not change.
  */
 export type WorkloadFacts = {
-  /** A copy of `available` of the setup. No run asks for more messages than this. */
+  /** The number of messages that can be read. No run asks for more. */
   available?: number
   /** For gets: the first and last sequence, and the number of messages on the subjects. */
   first?: number
@@ -66,7 +66,7 @@ export const getBody = ({plan, payload}: WorkloadOptions): Uint8Array =>
 export interface Workload {
   /** Called before a run: messages of other clients may arrive before `work` is called. */
   prepare?(run: ClientRun): void | Promise<void>
-  /** Resolves when the client has done its share, or the run is over. */
+  /** Resolves when the client has done its part of the messages, or the run is over. */
   work(run: ClientRun): Promise<void>
   close?(): Promise<void>
 }
@@ -100,19 +100,19 @@ export function onlyWhileConnected(
 }
 
 /**
- * The number of messages that clients share, also in several threads. A client takes some of them,
- * and gives back those that it did not receive.
+ * Counts the messages that the clients have yet to request, also across threads. A client takes
+ * some before it requests them, and gives back those that it did not receive.
  */
 export class MessagePool {
-  private readonly left: BigInt64Array
+  private readonly remaining: BigInt64Array
 
   /** @param memory 8 bytes */
   constructor(memory: SharedArrayBuffer) {
-    this.left = new BigInt64Array(memory)
+    this.remaining = new BigInt64Array(memory)
   }
 
   fill(count: number): void {
-    Atomics.store(this.left, 0, BigInt(Math.min(count, Number.MAX_SAFE_INTEGER)))
+    Atomics.store(this.remaining, 0, BigInt(Math.min(count, Number.MAX_SAFE_INTEGER)))
   }
 
   /**
@@ -120,21 +120,21 @@ export class MessagePool {
    * number.
    */
   take(wanted: number, clients = 1): number {
-    const left = Number(Atomics.load(this.left, 0))
-    const claimed = Math.min(wanted, Math.max(1, Math.ceil(left / clients)))
-    const before = Number(Atomics.sub(this.left, 0, BigInt(claimed)))
-    const taken = Math.max(0, Math.min(claimed, before))
+    const remaining = Number(Atomics.load(this.remaining, 0))
+    const claimed = Math.min(wanted, Math.max(1, Math.ceil(remaining / clients)))
+    const remainingBefore = Number(Atomics.sub(this.remaining, 0, BigInt(claimed)))
+    const taken = Math.max(0, Math.min(claimed, remainingBefore))
     // Another thread may have taken some between the load and the subtraction.
     if (taken < claimed) this.giveBack(claimed - taken)
     return taken
   }
 
   giveBack(count: number): void {
-    Atomics.add(this.left, 0, BigInt(count))
+    Atomics.add(this.remaining, 0, BigInt(count))
   }
 
   get isEmpty(): boolean {
-    return Atomics.load(this.left, 0) <= 0n
+    return Atomics.load(this.remaining, 0) <= 0n
   }
 }
 
@@ -147,10 +147,9 @@ export type WorkloadSetup = {
   leader?: string
   /** The stream or bucket before --purge, if the benchmark writes to it and may overfill it. */
   target?: StreamInfo
-  /**
-   * The number of messages that can be read, and where they are, for errors: `in stream ORDERS`.
-   */
+  /** The number of messages that can be read. It is also copied to the facts. */
   available?: number
+  /** Where those messages are, for errors: `in stream ORDERS`. */
   where?: string
   /** Called before each run and the warm-up. */
   beforeRun?(): Promise<void>
@@ -177,7 +176,7 @@ export type WorkloadSetup = {
 
 export type SetupContext<Has extends SettingName = never> = {
   plan: SettingsWith<Has>
-  /** Uses the connection of the coordinator. */
+  /** Uses the connection of the command itself, and not that of a client. */
   api: JetStreamApi
   /** Proves that the user has seen what the benchmark deletes. Requests that delete need it. */
   announcement: Announcement
