@@ -1,5 +1,6 @@
 // Turns options (the values of flags, or the answers to prompts) into the configuration of a
 // consumer. `buildConsumer` first checks the options, and `applyOptions` only applies them.
+// The mode of a consumer is push or pull. --target, the deliver subject, makes it a push consumer.
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, minus, toInteger} from '#core/base/integers.ts'
 import {metadataMap, splitList} from '#core/flags/flags.ts'
@@ -16,15 +17,15 @@ import {type ConsumerOptions, readBackoffRange} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 import {pauseUntil, startPolicy} from './time.ts'
 
-/** Where a consumer will be. A draft has no place. */
+/** The stream that gets the consumer. With --validate or --output, there is none. */
 export type Place = {api: JetStreamApi; stream: string}
 
 /** The configuration that the Go client gives a consumer without flags. */
 export const defaultConsumerConfig = (options: ConsumerOptions): ConsumerConfig => ({
   ack_policy: options.target ? 'none' : 'explicit',
   deliver_policy: 'all',
-  // A backoff has a delivery before and after each wait. A push consumer gets no limit, because
-  // its default ack policy causes no redelivery.
+  // A backoff needs one delivery more than it has waits. A push consumer gets no limit (-1),
+  // because its default ack policy causes no redelivery.
   max_deliver:
     options.backoff === 'linear' && !options.target ? countBackoffSteps(options) + 1 : -1,
   replay_policy: 'instant',
@@ -70,32 +71,33 @@ export function applyOptions(
     if (flag === undefined) continue
     const value = options[flag as keyof ConsumerOptions]
     if (value !== undefined) {
-      config[field] = CONVERSIONS[flag]?.(value as never, base, now) ?? value
+      config[field] = CONVERSIONS_BY_FLAG[flag]?.(value as never, base, now) ?? value
     }
   }
 
-  applyMode(config, options)
-  applyDelivery(config, options, now)
+  removeFieldsOfOtherMode(config, options)
+  applyFilterAndStart(config, options, now)
   applyBackoff(config, options)
   applyPriorityGroups(config, options)
   return config
 }
 
-/** Converts values of flags to values of fields. */
-const CONVERSIONS: {[flag: string]: (value: never, base: ConsumerConfig, now: Date) => unknown} = {
+/** These flags have another form than their fields. All other values are copied as they are. */
+const CONVERSIONS_BY_FLAG: {
+  [flag: string]: (value: never, base: ConsumerConfig, now: Date) => unknown
+} = {
   sample: (percent: number) => (percent > 0 ? String(percent) : ''),
   metadata: (values: string[], base) => ({...serverMetadata(base), ...metadataMap(values)}),
   pause: (until: string, _base, now) => pauseUntil(until, now).toISOString(),
 }
 
-function applyMode(config: ConsumerConfig, options: ConsumerOptions): void {
-  // A copy can have another mode (push or pull) than its source. The server then refuses the fields
-  // of the old mode.
+function removeFieldsOfOtherMode(config: ConsumerConfig, options: ConsumerOptions): void {
+  // `consumer copy` can change the mode, and the server refuses fields of the old one.
   if (options.pull) for (const field of PUSH_FIELDS) delete config[field]
   if (options.target) delete config.max_waiting
 }
 
-function applyDelivery(config: ConsumerConfig, options: ConsumerOptions, now: Date): void {
+function applyFilterAndStart(config: ConsumerConfig, options: ConsumerOptions, now: Date): void {
   if (options.filter) {
     const subjects = splitList('--filter', options.filter)
     delete config.filter_subject
@@ -119,21 +121,22 @@ function applyDelivery(config: ConsumerConfig, options: ConsumerOptions, now: Da
   }
 }
 
-const BACKOFF_STEPS = 10
+const DEFAULT_BACKOFF_STEPS = 10
 
 /**
  * The number of waits of a linear backoff: --backoff-steps, or else `defaultSteps`. Servers refuse
- * more waits than deliveries, so a lower `maxDeliver` gets one wait between each two deliveries.
+ * more waits than deliveries, so the default is reduced to fit a lower `maxDeliver`.
  */
 export function countBackoffSteps(
   options: ConsumerOptions,
   maxDeliver: Integer | undefined = options['max-deliver'],
-  defaultSteps = BACKOFF_STEPS,
+  defaultSteps = DEFAULT_BACKOFF_STEPS,
 ): number {
-  const exceedsDeliveries = maxDeliver !== undefined && maxDeliver > 0 && maxDeliver < defaultSteps
+  const hasTooFewDeliveries =
+    maxDeliver !== undefined && maxDeliver > 0 && maxDeliver < defaultSteps
   return (
     options['backoff-steps'] ??
-    (exceedsDeliveries ? Math.max(1, Number(maxDeliver) - 1) : defaultSteps)
+    (hasTooFewDeliveries ? Math.max(1, Number(maxDeliver) - 1) : defaultSteps)
   )
 }
 
@@ -167,10 +170,10 @@ const GROUP_POLICIES = [
 ] as const
 
 function applyPriorityGroups(config: ConsumerConfig, options: ConsumerOptions): void {
-  const given = GROUP_POLICIES.find(([flag]) => options[flag] !== undefined)
-  if (!given) return
+  const flagAndPolicy = GROUP_POLICIES.find(([flag]) => options[flag] !== undefined)
+  if (!flagAndPolicy) return
 
-  const [flag, policy] = given
+  const [flag, policy] = flagAndPolicy
   config.priority_groups = splitList(`--${flag}`, options[flag]!)
   config.priority_policy = policy
   if (policy !== 'pinned_client' && options['pinned-ttl'] === undefined) {

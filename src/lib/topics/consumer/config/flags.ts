@@ -1,6 +1,6 @@
-// The flags of `consumer add`, `edit` and `copy`; build.ts applies their values. Besides the
-// options of oclif, a flag can declare `FlagFacts`, mostly on how to read values that were copied
-// from `consumer info` or JSON. `meaning` is what the help says about -1.
+// These are the flags of `consumer edit`, `copy` and `add`, whose values build.ts applies. `edit`
+// has the `editableFlags`. `copy` has the `consumerFlags`, which also set what only a new consumer
+// can choose. `add` has the same flags as `copy`, and shows their defaults in its help.
 import {UsageError} from '#core/base/errors.ts'
 import {
   countFlag,
@@ -23,12 +23,12 @@ import {listFieldAliases} from '#core/jetstream/config/field-names.ts'
 import type {Field} from '#core/jetstream/config/fields.ts'
 import {refuseDelays, translateRate, translateStart} from './field-values.ts'
 
-// Both kinds of flag accept -1. The API gets it as -1, or as 0 for fields in which 0 is no limit or
-// the default of the server.
-const limitOrMinusOne = numberLimit(-1)
-const limitOrZero = numberLimit(0)
+// All limits accept -1. The API gets 0 instead where 0 is no limit or the default of the server.
+// The help explains -1 with the `meaning` of a flag, if that is not "no limit".
+const limitKeepingMinusOne = numberLimit(-1)
+const limitWithMinusOneAsZero = numberLimit(0)
 
-const percent = Flags.custom<number>({
+const percentFlag = Flags.custom<number>({
   helpValue: 'PERCENT',
   async parse(input) {
     // The default of the Go client.
@@ -40,6 +40,9 @@ const percent = Flags.custom<number>({
     )
   },
 })
+
+// `withFacts` adds options that oclif lacks. For example, `translate` handles a value that was
+// copied from `consumer info` or JSON.
 
 /** Flags of `consumer edit`. */
 export const editableFlags = {
@@ -75,15 +78,17 @@ export const editableFlags = {
     hiddenAliases: ['filter_subject', 'filter_subjects'].flatMap(listFieldAliases),
   }),
   'headers-only': Flags.boolean({allowNo: true, summary: 'Deliver headers without bodies'}),
-  'max-deliver': limitOrMinusOne({summary: 'Maximum number of deliveries of a message'}),
-  'max-pending': limitOrMinusOne({
+  'max-deliver': limitKeepingMinusOne({summary: 'Maximum number of deliveries of a message'}),
+  'max-pending': limitKeepingMinusOne({
     aliases: ['max-outstanding'],
     summary: 'Maximum pending acknowledgements before delivery stops',
   }),
-  'max-pull-batch': limitOrZero({summary: 'Maximum number of messages per pull request'}),
+  'max-pull-batch': limitWithMinusOneAsZero({
+    summary: 'Maximum number of messages per pull request',
+  }),
   'max-pull-expire': durationNsFlag({summary: 'Maximum wait time of a pull request'}),
   'max-pull-bytes': sizeLimit(0)({summary: 'Maximum total size of the messages per pull request'}),
-  sample: percent({
+  sample: percentFlag({
     summary: 'Percentage of acknowledgements to publish metrics for; 0 or -1 for none',
   }),
   target: textFlag('SUBJECT', 'Deliver subject, which makes it a push consumer'),
@@ -108,7 +113,7 @@ export const consumerFlags = {
     options: ['none', 'all', 'explicit', 'flow_control'],
     summary: 'Ack policy: which messages need an acknowledgement',
   }),
-  bps: limitOrZero({
+  bps: limitWithMinusOneAsZero({
     summary: 'Rate limit of a push consumer, in bits per second',
     translate: translateRate,
   }),
@@ -134,7 +139,7 @@ export const consumerFlags = {
   ephemeral: Flags.boolean({summary: 'Create an ephemeral consumer, deleted when inactive'}),
   'flow-control': Flags.boolean({summary: 'Flow control of a push consumer; needs --heartbeat'}),
   heartbeat: durationLimit({summary: 'Idle heartbeat of a push consumer', meaning: 'none'}),
-  'max-waiting': limitOrZero({
+  'max-waiting': limitWithMinusOneAsZero({
     summary: 'Maximum number of waiting pull requests',
     meaning: 'the server default',
   }),
@@ -163,16 +168,15 @@ export const consumerFlags = {
   ),
 }
 
-const allowEmpty = <F extends object>(flag: F): F => ({...flag, ...emptyMeansNotGiven})
+const withEmptyAsNotGiven = <F extends object>(flag: F): F => ({...flag, ...emptyMeansNotGiven})
 
-// For these three flags, "none" is a valid setting of a new consumer. An empty value selects it,
-// and skips the prompt. That would not work in `edit` and `copy`, where a flag that counts as not
-// given keeps the old setting.
+// In `add`, an empty value of these flags leaves the setting unset, and skips its prompt. In `edit`
+// and `copy`, a flag that counts as not given would keep the old setting instead.
 const newConsumerFlags = {
   ...consumerFlags,
-  'deliver-group': allowEmpty(consumerFlags['deliver-group']),
-  filter: allowEmpty(consumerFlags.filter),
-  target: allowEmpty(consumerFlags.target),
+  'deliver-group': withEmptyAsNotGiven(consumerFlags['deliver-group']),
+  filter: withEmptyAsNotGiven(consumerFlags.filter),
+  target: withEmptyAsNotGiven(consumerFlags.target),
 }
 
 /** Flags of `consumer add`, with the defaults of a new consumer. */

@@ -1,6 +1,7 @@
-// The prompts of `consumer add`. `askQuestions` asks one open question after the other, and repeats
-// a question if its answer causes an objection (objections.ts). An `AnswerCheck` validates the text
-// of one answer: it returns an error message, or undefined if the text is valid.
+// `consumer add` prompts for the settings that no flag gives. Each question sets one option, which
+// is named after its flag. A question is open while it applies and its option has no value.
+// `askQuestions` asks the open ones in turn, and repeats one if objections.ts doubts the answer.
+// An `AnswerCheck` returns an error message for the text of an answer, or undefined if it is valid.
 import {MissingArgument} from '#core/base/errors.ts'
 import {readDurationLimit, readLimit, readNanoseconds} from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
@@ -24,8 +25,8 @@ import {startPolicy} from './time.ts'
 
 type Option = keyof typeof consumerFlags
 
-const readCount = readLimit(-1)
-const checkDuration: AnswerCheck = (answer) =>
+const readCountOrMinusOne = readLimit(-1)
+const checkDurationOrMinusOne: AnswerCheck = (answer) =>
   readDurationLimit(answer) === undefined ? 'give a duration, for example 30s or 1h' : undefined
 const checkStartPolicy = checkWith((answer) => startPolicy(answer, new Date()))
 
@@ -60,13 +61,14 @@ type Question = {
 }
 
 /** 0 would select a default, which the prompt does not show. */
-const checkLimit: AnswerCheck = (answer) =>
-  readCount(answer) ? undefined : 'give a whole number from 1 up, or -1 for no limit'
+const checkPositiveOrMinusOne: AnswerCheck = (answer) =>
+  readCountOrMinusOne(answer) ? undefined : 'give a whole number from 1 up, or -1 for no limit'
 
 const isPush = ({target}: ConsumerOptions) => Boolean(target)
-const isAcknowledged = ({ack}: ConsumerOptions) => ack !== 'none'
+const needsAcks = ({ack}: ConsumerOptions) => ack !== 'none'
 /** With the ack policy flow_control, the server sets the heartbeat and flow control itself. */
-const choosesFlow = (options: ConsumerOptions) => isPush(options) && options.ack !== 'flow_control'
+const canChooseFlowControl = (options: ConsumerOptions) =>
+  isPush(options) && options.ack !== 'flow_control'
 const choices = <T extends string>(...values: T[]) => values.map((value) => ({name: value, value}))
 
 /**
@@ -113,16 +115,16 @@ const QUESTIONS: Question[] = [
       return subjects ? [subjects] : undefined
     },
   },
-  {option: 'max-pending', when: isAcknowledged, ask: askMaxPending},
+  {option: 'max-pending', when: needsAcks, ask: askMaxPending},
   {
     option: 'heartbeat',
-    when: choosesFlow,
+    when: canChooseFlowControl,
     ask: async (option) =>
-      readDurationLimit(await askFlag('Idle Heartbeat', option, '0s', checkDuration)),
+      readDurationLimit(await askFlag('Idle Heartbeat', option, '0s', checkDurationOrMinusOne)),
   },
   {
     option: 'flow-control',
-    when: choosesFlow,
+    when: canChooseFlowControl,
     ask: (option) =>
       askYes('Enable Flow Control, ie --flow-control', `--${option}`, false, helpOn(option)),
   },
@@ -131,32 +133,35 @@ const QUESTIONS: Question[] = [
     ask: (option) =>
       askYes('Deliver headers only without bodies', `--no-${option}`, false, helpOn(option)),
   },
-  {option: 'backoff', when: isAcknowledged, ask: askBackoff},
+  {option: 'backoff', when: needsAcks, ask: askBackoff},
   {
     option: 'max-deliver',
-    when: isAcknowledged,
+    when: needsAcks,
     ask: async (option, options) => {
       const proposed = String(defaultConsumerConfig(options).max_deliver)
-      return readCount(await askFlag('Maximum Allowed Deliveries', option, proposed, checkLimit))
+      return readCountOrMinusOne(
+        await askFlag('Maximum Allowed Deliveries', option, proposed, checkPositiveOrMinusOne),
+      )
     },
   },
 ]
 
-/** @param given the flags on the command line; an empty one means "none" and is not in `options` */
+/** @param typedFlags the flags on the command line, also empty ones, which `options` lacks */
 export const listOpenQuestions = (
   options: ConsumerOptions & {defaults?: boolean},
-  given: Set<string>,
+  typedFlags: Set<string>,
 ): Question[] =>
   QUESTIONS.filter(({option}) => !options.defaults || option === 'target').filter(
     ({option, when}) =>
-      options[option] === undefined && !given.has(option) && when?.(options) !== false,
+      options[option] === undefined && !typedFlags.has(option) && when?.(options) !== false,
   )
 
 /**
  * Checks what is possible before connecting: that there is a terminal if something without a
- * default is missing, and that the flags fit the mode. With NATS_COMPAT=go, flags of the other mode
+ * default is missing, and that the flags fit the mode (push or pull). With NATS_COMPAT=go, others
  * are deleted from `options` instead.
  *
+ * @param isDraft whether the configuration is only validated or saved, which needs no stream
  * @throws UsageError
  */
 export function checkBeforePrompts(
@@ -179,13 +184,13 @@ export function checkBeforePrompts(
 export async function askConsumer(
   name: string | undefined,
   flags: ConsumerOptions,
-  given: Set<string>,
+  typedFlags: Set<string>,
   place: Place | undefined,
   reporter: Reporter,
 ): Promise<ConsumerOptions> {
   const {createConsumerCheck} = await import('./objections.ts')
   return askQuestions(flags, {
-    listOpen: (options) => listOpenQuestions(options, given),
+    listOpen: (options) => listOpenQuestions(options, typedFlags),
     ask: ({option, ask}, options) => ask(option, options, place),
     check: await createConsumerCheck(name, place, reporter),
   })
@@ -194,9 +199,11 @@ export async function askConsumer(
 async function askMaxPending(option: Option, _options: ConsumerOptions, place?: Place) {
   const proposed = place ? await proposeMaxPending(place.api, place.stream) : DEFAULT_MAX_PENDING
   const question = 'Maximum Acknowledgments Pending'
-  const answer = readCount(await askFlag(question, option, String(proposed), checkLimit))
+  const answer = readCountOrMinusOne(
+    await askFlag(question, option, String(proposed), checkPositiveOrMinusOne),
+  )
 
-  // 0 selects the default of the server, which may be lower.
+  // If the user accepts the proposal, 0 selects the default of the server, which may be lower.
   return answer === proposed ? 0 : answer
 }
 
@@ -210,17 +217,17 @@ async function askBackoff(option: Option, options: ConsumerOptions): Promise<'li
   const policy = await askChoice('Backoff policy', flag, choices('linear', 'none'), 'linear')
   if (policy === 'none') return undefined
 
-  const checkDelay: AnswerCheck = (answer) =>
+  const checkPositiveDuration: AnswerCheck = (answer) =>
     readNanoseconds(answer) ? undefined : 'give a duration, for example 30s or 1h'
   options['backoff-min'] ??= readNanoseconds(
-    await askFlag('Minimum retry time', 'backoff-min', '1m', checkDelay),
+    await askFlag('Minimum retry time', 'backoff-min', '1m', checkPositiveDuration),
   )
   options['backoff-max'] ??= readNanoseconds(
-    await askFlag('Maximum retry time', 'backoff-max', '10m', checkDelay),
+    await askFlag('Maximum retry time', 'backoff-max', '10m', checkPositiveDuration),
   )
 
   const checkSteps: AnswerCheck = (answer) =>
-    (readCount(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
+    (readCountOrMinusOne(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
   const proposed = String(countBackoffSteps(options, options['max-deliver'], 20))
   options['backoff-steps'] ??= Number(
     await askFlag(

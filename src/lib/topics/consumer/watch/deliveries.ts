@@ -19,7 +19,7 @@ export type Lateness = {
   /** The ack wait (ms) of this delivery. */
   wait: number
   /** Whether the delivery was made before the baseline, so that it may have taken much longer. */
-  isFromBefore: boolean
+  isBeforeBaseline: boolean
 }
 
 /** A delivery without an answer, other than progress reports. */
@@ -32,19 +32,19 @@ type OpenDelivery = {
   /** 1 for the first delivery of a message. Known only after a progress report. */
   attempt?: number
   /** Set if a progress report was late. */
-  late?: Lateness
+  lateProgressReport?: Lateness
   /**
-   * `overdue` has outlasted its wait. `settled` has ended at the server before that, although we
-   * have seen no answer.
+   * `overdue` has outlasted its ack wait. For `endedEarly`, the server has stopped waiting before
+   * that, although we have seen no answer.
    */
-  state: 'waiting' | 'overdue' | 'settled'
+  state: 'waiting' | 'overdue' | 'endedEarly'
 }
 
 /**
  * The snapshot from which deliveries are tracked one by one. Those after `ackFloor` and up to
- * `highestSequence` were made earlier, and their ack wait began no later than `latestStart`.
+ * `highestKnown` were made earlier, and their ack wait began no later than `latestStart`.
  */
-type Baseline = {ackFloor: number; highestSequence: number; latestStart: number}
+type Baseline = {ackFloor: number; highestKnown: number; latestStart: number}
 
 /** The ack waits of the first, second and further deliveries of a message, in milliseconds. */
 export const listAckWaits = ({backoff, ack_wait: wait = 0}: ConsumerConfig): number[] =>
@@ -59,33 +59,33 @@ const countDelivered = ({info}: Snapshot): number => Number(info.delivered?.cons
 /** Matches the answers of workers with the deliveries of a consumer. */
 export class Deliveries {
   /** The deliveries since the first snapshot, and earlier ones for which an answer has arrived. */
-  count = 0
+  deliveryCount = 0
   /** The longest time (ms) that an answer has taken, at least. */
   slowestAnswerMs = 0
-  /** The time (ms) in which workers had unacknowledged messages, and the most of these. */
-  readonly load = {time: 0, peak: 0}
-  /** Whether there were answers to deliveries that this consumer has not made. */
+  /** For how long workers held unacknowledged messages, and the most that they held at once. */
+  readonly workerLoad = {busyMs: 0, mostHeld: 0}
+  /** Whether an answer had a sequence that this consumer has not reached, and so is another's. */
   hasForeignAnswers = false
   /** By sequence, ascending, except for those from before the baseline that reported progress. */
   private readonly open = new Map<number, OpenDelivery>()
   /** The highest sequence that a snapshot or an answer has shown. */
-  private highestSequence = 0
+  private highestKnown = 0
   /** With the ack policy `all`: the highest sequence that was acknowledged. */
   private acknowledgedUpTo = 0
-  /** Undefined until the first snapshot, and from `forget` until the next one. */
+  /** Undefined until the first snapshot, and from `restartTracking` until the next one. */
   private baseline: Baseline | undefined
-  private snapshot: Snapshot
-  /** `highestSequence` when the latest snapshot arrived. */
-  private highestAtSnapshot = 0
+  private latestSnapshot: Snapshot
+  /** `highestKnown` when the latest snapshot arrived. */
+  private highestKnownAtSnapshot = 0
   private ackWaits: number[]
-  /** `highestSequence` at the first baseline of the watch; undefined until then. */
-  private highestAtStart: number | undefined
+  /** `highestKnown` at the first baseline of the watch; undefined until then. */
+  private highestKnownAtStart: number | undefined
   /** Whether deliveries were left out of `open`, because it was full or they need no answer. */
   private hasUntrackedDeliveries = false
-  private readonly unseen = new UnseenAnswers()
+  private readonly unseenAnswers = new UnseenAnswers()
 
   constructor(initial: Snapshot) {
-    this.snapshot = initial
+    this.latestSnapshot = initial
     this.ackWaits = listAckWaits(initial.info.config)
   }
 
@@ -95,11 +95,11 @@ export class Deliveries {
    * blamed if this process was suspended or is behind.
    */
   private get caughtUpAt(): number {
-    return this.snapshot.requested
+    return this.latestSnapshot.requested
   }
 
   /** To be called when answers may have been missed, or deliveries lost. */
-  forget(): void {
+  restartTracking(): void {
     this.open.clear()
     this.baseline = undefined
   }
@@ -107,8 +107,8 @@ export class Deliveries {
   /** @returns `isRepeated` if its delivery was answered before, and `late` if it is late */
   addAnswer(answer: Answer, now: number): {isRepeated: boolean; late?: Lateness} {
     const {type, consumer_sequence: sequence, deliveries} = answer
-    this.unseen.addAnswer(now)
-    this.addDeliveries(sequence, now)
+    this.unseenAnswers.addAnswer(now)
+    this.openDeliveriesUpTo(sequence, now)
 
     const delivery = this.open.get(sequence) ?? this.countEarlierDelivery(sequence)
     // A delivery that is not open was answered before, unless it was never tracked.
@@ -123,69 +123,69 @@ export class Deliveries {
         latestStart: now,
         streamSequence: answer.sequence,
         attempt: deliveries,
-        late,
+        lateProgressReport: late,
         state: 'waiting',
       })
       return {isRepeated: false, late}
     }
 
     this.open.delete(sequence)
-    const coversOthers = type !== 'nak' && this.snapshot.info.config.ack_policy === 'all'
-    const lateForOthers = coversOthers ? this.closeDeliveriesBefore(sequence) : undefined
-    return {isRepeated: false, late: late ?? lateForOthers}
+    const coversEarlier = type !== 'nak' && this.latestSnapshot.info.config.ack_policy === 'all'
+    const lateForEarlier = coversEarlier ? this.closeDeliveriesBefore(sequence) : undefined
+    return {isRepeated: false, late: late ?? lateForEarlier}
   }
 
   /** Returns the number of deliveries that have become overdue. */
   addSnapshot(snapshot: Snapshot): number {
-    const previous = this.snapshot
+    const previous = this.latestSnapshot
     const reportedSequence = countDelivered(snapshot)
     // The consumer reports fewer deliveries than were known before we asked. If its own count has
     // not gone back, the higher sequence came from the answer for another consumer.
-    const isBelowKnown = reportedSequence < this.highestAtSnapshot
+    const isBelowKnown = reportedSequence < this.highestKnownAtSnapshot
     // The state of a replicated consumer can be a moment behind its deliveries.
     const isSnapshotExact = this.baseline !== undefined && !snapshot.info.cluster?.replicas
     const hasGoneBack = reportedSequence < countDelivered(previous)
     this.hasForeignAnswers ||= isBelowKnown && isSnapshotExact && !hasGoneBack
     if (isBelowKnown) {
-      this.forget()
-      this.highestSequence = reportedSequence
+      this.restartTracking()
+      this.highestKnown = reportedSequence
     }
 
     const lacksBaseline = !this.baseline
-    this.addDeliveries(reportedSequence, snapshot.received)
+    this.openDeliveriesUpTo(reportedSequence, snapshot.received)
     if (lacksBaseline && !isBelowKnown) this.setBaseline(snapshot)
 
     this.deriveStreamSequences(previous, snapshot)
     const pending = Number(snapshot.info.num_ack_pending ?? 0)
-    this.load.peak = Math.max(this.load.peak, pending)
-    if (pending > 0) this.load.time += snapshot.received - previous.received
+    this.workerLoad.mostHeld = Math.max(this.workerLoad.mostHeld, pending)
+    if (pending > 0) this.workerLoad.busyMs += snapshot.received - previous.received
 
-    this.snapshot = snapshot
-    this.highestAtSnapshot = this.highestSequence
+    this.latestSnapshot = snapshot
+    this.highestKnownAtSnapshot = this.highestKnown
     this.ackWaits = listAckWaits(snapshot.info.config)
     if (this.open.size >= MAX_OPEN) this.forgetOlderHalf()
 
     // The answers from before the previous snapshot have had time to arrive.
-    const overdue = this.markEnded(previous) + this.markOverdue()
+    const overdue = this.markEndedAtServer(previous) + this.markOverdueByAge()
     const [oldest] = this.open.values()
     const age = this.caughtUpAt - (oldest?.latestStart ?? Infinity)
     const hasOverdue = age > maxOfList(this.ackWaits) + ROUTE_MS
-    this.unseen.addSnapshot(snapshot, lacksBaseline, hasOverdue)
+    this.unseenAnswers.addSnapshot(snapshot, lacksBaseline, hasOverdue)
     return overdue
   }
 
   private setBaseline(snapshot: Snapshot): void {
     const {ts, delivered, ack_floor: floor} = snapshot.info
-    const {highestSequence} = this
-    this.highestAtStart ??= highestSequence
+    const {highestKnown} = this
+    this.highestKnownAtStart ??= highestKnown
     this.acknowledgedUpTo = Number(floor?.consumer_seq ?? 0)
 
     // No ack wait began after `last_active`, which progress reports renew, too. That does not hold
     // if an answer has shown a later delivery. If the server omits a time, `idleMs` is NaN.
     const idleMs = Date.parse(ts ?? '') - Date.parse(delivered?.last_active ?? '')
-    const wasIdle = idleMs > 0 && countDelivered(snapshot) === highestSequence
+    const wasIdle = idleMs > 0 && countDelivered(snapshot) === highestKnown
     const latestStart = snapshot.received - (wasIdle ? idleMs : 0)
-    this.baseline = {ackFloor: this.acknowledgedUpTo, highestSequence, latestStart}
+    this.baseline = {ackFloor: this.acknowledgedUpTo, highestKnown, latestStart}
   }
 
   /** If each delivery between two snapshots took the next message, their sequences are known. */
@@ -206,60 +206,60 @@ export class Deliveries {
    * The known stream sequences of overdue deliveries, the age (ms) of the first of them, and
    * whether the ack floor is still before the start of the watch.
    */
-  describeOverdue(): {messages: Integer[]; age: number; hasEarlier: boolean} {
+  describeOverdue(): {messages: Integer[]; age: number; hasUnacknowledgedFromBefore: boolean} {
     const overdue = [...this.open.values()].filter(({state}) => state === 'overdue')
     const messages = overdue.flatMap(({streamSequence}) => streamSequence ?? [])
-    const hasEarlier =
-      (this.snapshot.info.ack_floor?.consumer_seq ?? 0) < (this.highestAtStart ?? 0)
+    const hasUnacknowledgedFromBefore =
+      (this.latestSnapshot.info.ack_floor?.consumer_seq ?? 0) < (this.highestKnownAtStart ?? 0)
     return {
       messages,
-      hasEarlier,
+      hasUnacknowledgedFromBefore,
       age: this.caughtUpAt - (overdue[0]?.latestStart ?? this.caughtUpAt),
     }
   }
 
   /** Whether the snapshots prove that the server has processed answers that we did not see. */
   get hasProofOfUnseenAnswers(): boolean {
-    return this.unseen.isCertain
+    return this.unseenAnswers.isCertain
   }
 
   /**
    * Counts the open deliveries. A slow worker may still answer those that are overdue, so they are
    * only `unanswered` if some are much older than the slowest answer.
    *
-   * `hasUnseenAnswers` extends `hasProofOfUnseenAnswers` by a weaker sign: the server has settled a
-   * delivery long ago, and its answer has still not arrived here.
+   * `hasUnseenAnswers` extends `hasProofOfUnseenAnswers` by a weaker sign: a delivery has
+   * `endedEarly` long ago, and its answer has still not arrived here.
    */
   countOpen(): {open: number; overdue: number; unanswered: number; hasUnseenAnswers: boolean} {
     const all = [...this.open.values()]
     const overdue = all.filter(({state}) => state === 'overdue')
     const isBeyondSlowestAnswer = ({latestStart}: OpenDelivery) =>
       this.caughtUpAt - latestStart > 2 * this.slowestAnswerMs
-    const isSettledWithoutAnswer = (delivery: OpenDelivery) =>
-      delivery.state === 'settled' &&
+    const hasEndedLongAgo = (delivery: OpenDelivery) =>
+      delivery.state === 'endedEarly' &&
       isBeyondSlowestAnswer(delivery) &&
       this.caughtUpAt - delivery.latestStart > ROUTE_MS
 
-    // A late acknowledgement also settles the redelivery of its message, which then gets no answer
-    // of its own. So with late answers, a settled delivery is no sign of an unseen answer.
+    // A late acknowledgement also ends the redelivery of its message, which then gets no answer
+    // of its own. So with late answers, an early end is no sign of an unseen answer.
     const hasLateAnswers = this.slowestAnswerMs > minOfList(this.ackWaits)
     return {
       open: all.length,
       overdue: overdue.length,
       unanswered: overdue.some(isBeyondSlowestAnswer) ? overdue.length : 0,
       hasUnseenAnswers:
-        this.hasProofOfUnseenAnswers || (!hasLateAnswers && all.some(isSettledWithoutAnswer)),
+        this.hasProofOfUnseenAnswers || (!hasLateAnswers && all.some(hasEndedLongAgo)),
     }
   }
 
   /** Notes that the deliveries up to this sequence have been made, and opens the new ones. */
-  private addDeliveries(upTo: number, now: number): void {
-    const previous = this.highestSequence
-    this.highestSequence = Math.max(previous, upTo)
-    if (this.highestAtStart !== undefined) this.count += this.highestSequence - previous
+  private openDeliveriesUpTo(upTo: number, now: number): void {
+    const previous = this.highestKnown
+    this.highestKnown = Math.max(previous, upTo)
+    if (this.highestKnownAtStart !== undefined) this.deliveryCount += this.highestKnown - previous
     if (!this.baseline) return
 
-    const room = needsAnswers(this.snapshot.info.config) ? MAX_OPEN - this.open.size : 0
+    const room = needsAnswers(this.latestSnapshot.info.config) ? MAX_OPEN - this.open.size : 0
     this.hasUntrackedDeliveries ||= upTo - previous > room
     for (let sequence = Math.max(previous, upTo - room) + 1; sequence <= upTo; sequence++) {
       this.open.set(sequence, {earliestStart: this.caughtUpAt, latestStart: now, state: 'waiting'})
@@ -272,9 +272,9 @@ export class Deliveries {
    */
   private countEarlierDelivery(sequence: number): OpenDelivery | undefined {
     const {baseline} = this
-    if (baseline && sequence > baseline.highestSequence) return undefined
+    if (baseline && sequence > baseline.highestKnown) return undefined
 
-    if (sequence <= (this.highestAtStart ?? Infinity)) this.count++
+    if (sequence <= (this.highestKnownAtStart ?? Infinity)) this.deliveryCount++
     // Without an upper bound of its start, a delivery is never late.
     const hasUpperBound = baseline && sequence > baseline.ackFloor
     return {
@@ -289,11 +289,16 @@ export class Deliveries {
     delivery: OpenDelivery,
     attempt: number | undefined,
   ): Lateness | undefined {
-    const after = this.caughtUpAt - delivery.latestStart
-    const wait = this.findAckWait(attempt)
-    this.slowestAnswerMs = Math.max(this.slowestAnswerMs, after)
-    const isFromBefore = delivery.earliestStart === -Infinity
-    return delivery.late ?? (after > wait ? {after, wait, isFromBefore} : undefined)
+    const minAnswerMs = this.caughtUpAt - delivery.latestStart
+    const ackWaitMs = this.findAckWait(attempt)
+    this.slowestAnswerMs = Math.max(this.slowestAnswerMs, minAnswerMs)
+    const isBeforeBaseline = delivery.earliestStart === -Infinity
+    return (
+      delivery.lateProgressReport ??
+      (minAnswerMs > ackWaitMs
+        ? {after: minAnswerMs, wait: ackWaitMs, isBeforeBaseline}
+        : undefined)
+    )
   }
 
   /** The ack wait (ms) of an attempt. If the attempt is unknown, it is the longest wait. */
@@ -322,33 +327,33 @@ export class Deliveries {
   /**
    * Finds the deliveries for which the server no longer waited at a snapshot: those up to its ack
    * floor, and the oldest ones beyond its number of pending acknowledgements. Deliveries with a
-   * progress report are left to `markOverdue`.
+   * progress report are left to `markOverdueByAge`.
    *
    * @returns how many of them are overdue
    */
-  private markEnded({info, received}: Snapshot): number {
+  private markEndedAtServer({info, received}: Snapshot): number {
     const reportedSequence = Number(info.delivered?.consumer_seq ?? 0)
     const floor = Number(info.ack_floor?.consumer_seq ?? 0)
     const waiting = [...this.open].filter(
       ([sequence, {state, attempt}]) =>
         sequence <= reportedSequence && state === 'waiting' && attempt === undefined,
     )
-    const excess = waiting.length - Number(info.num_ack_pending ?? 0)
+    const noLongerPending = waiting.length - Number(info.num_ack_pending ?? 0)
     const shortestWait = minOfList(this.ackWaits)
 
     let overdue = 0
     for (const [i, [sequence, delivery]] of waiting.entries()) {
-      if (sequence > floor && i >= excess) break
+      if (sequence > floor && i >= noLongerPending) break
       // If it ended before any ack wait could expire, an answer must have ended it.
-      delivery.state = received - delivery.earliestStart < shortestWait ? 'settled' : 'overdue'
+      delivery.state = received - delivery.earliestStart < shortestWait ? 'endedEarly' : 'overdue'
       if (delivery.state === 'overdue') overdue++
     }
     return overdue
   }
 
   /** Marks the deliveries that have outlasted their ack wait, and returns their number. */
-  private markOverdue(): number {
-    const areFirstDeliveries = countRedeliveries(this.snapshot.info) === 0
+  private markOverdueByAge(): number {
+    const areFirstDeliveries = countRedeliveries(this.latestSnapshot.info) === 0
     const usualWait = this.findAckWait(areFirstDeliveries ? 1 : undefined)
 
     let overdue = 0

@@ -1,3 +1,6 @@
+// At its end, `consumer watch` sums up what it has seen, and names causes of repeated work. An
+// answer is a worker's ack, nak or term. A delivery without one is open. An open delivery is
+// overdue after its ack wait, and unanswered if even a slow worker should have answered by now.
 import {plus} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
@@ -51,10 +54,11 @@ export type Observation = {
   elapsed: number
   deliveries: number
   answers: AnswerCounts
+  /** Unlike in `answers`, a progress report counts, too. */
   hasSeenAnswer: boolean
   /** Whether answers for another consumer of the same name are mixed in. */
   hasForeignAnswers: boolean
-  load: Deliveries['load']
+  workerLoad: Deliveries['workerLoad']
   overdueDetails: ReturnType<Deliveries['describeOverdue']>
   /** Deliveries without an answer so far. */
   open: number
@@ -70,18 +74,18 @@ export type Observation = {
 /** In a short watch, workers count as absent after half of its time, but not before this (ms). */
 const MIN_SILENCE_MS = 500
 
-const total = ({ack, nak, term}: AnswerCounts['all']) => ack + nak + term
+const sumAnswers = ({ack, nak, term}: AnswerCounts['all']) => ack + nak + term
 
 /** @param connectionFlags the flags with which advised commands reach the same servers */
 export function summarize(observation: Observation, connectionFlags: string[]): WatchSummary {
   const {info, elapsed, deliveries, answers, open, unanswered, notVisible, isDeleted} = observation
-  const late = total(answers.late)
+  const late = sumAnswers(answers.late)
   // Only one worker gets a pulled message, and it does no harm by acknowledging twice.
   const repeated = isPush(info.config) ? answers.repeated : 0
-  const counts = {late, rejected: answers.all.nak, unanswered, repeated}
-  const causes = (Object.keys(counts) as Cause[])
-    .filter((cause) => counts[cause] > 0 && !observation.hasForeignAnswers)
-    .sort((a, b) => counts[b] - counts[a])
+  const countsByCause = {late, rejected: answers.all.nak, unanswered, repeated}
+  const causes = (Object.keys(countsByCause) as Cause[])
+    .filter((cause) => countsByCause[cause] > 0 && !observation.hasForeignAnswers)
+    .sort((a, b) => countsByCause[b] - countsByCause[a])
 
   const advice = causes.map((cause) => {
     const {evidence, advice} = EXPLANATIONS[cause](observation)
@@ -89,7 +93,7 @@ export function summarize(observation: Observation, connectionFlags: string[]): 
     return {cause, evidence, action: command ? `${advice.text}: ${command}` : advice.text, command}
   })
 
-  const absentAfterMs = Math.min(SILENCE_MS, Math.max(MIN_SILENCE_MS, elapsed / 2))
+  const noWorkerAfterMs = Math.min(SILENCE_MS, Math.max(MIN_SILENCE_MS, elapsed / 2))
   return {
     type: 'summary',
     stream: info.stream_name,
@@ -107,12 +111,12 @@ export function summarize(observation: Observation, connectionFlags: string[]): 
     advice,
     unexplained: causes.length === 0 ? describeUnexplained(observation) : undefined,
     not_visible: notVisible,
-    problems: isDeleted ? [] : consumerProblems(info, absentAfterMs),
+    problems: isDeleted ? [] : consumerProblems(info, noWorkerAfterMs),
   }
 }
 
-/** Fewer unacknowledged messages are more likely one for each worker than a buffer. */
-const MANY_HELD = 10
+/** If workers hold fewer unacknowledged messages, each probably has one, and none has a buffer. */
+const MIN_BUFFERED_MESSAGES = 10
 
 /** The connection flags come last, but before `--`. */
 function formatCommand(words: string[], connectionFlags: string[]): string {
@@ -120,19 +124,24 @@ function formatCommand(words: string[], connectionFlags: string[]): string {
   return shellLine`nats ${words.toSpliced(end, 0, ...connectionFlags)}`
 }
 
-const EXPLANATIONS: Record<Cause, (seen: Observation) => {evidence: string; advice: Advice}> = {
-  late({info, answers, load}) {
-    const {after: slowest, wait, isFromBefore: isMinimum} = answers.slowest!
+const EXPLANATIONS: Record<
+  Cause,
+  (observation: Observation) => {evidence: string; advice: Advice}
+> = {
+  late({info, answers, workerLoad}) {
+    const {after: slowest, wait, isBeforeBaseline: isMinimum} = answers.slowest!
     // The workers count as being at the limit of their speed if they held many messages, and late
     // answers and redeliveries make up at least a quarter of all answers. Then the advice needs
     // their `rate`, in answers per millisecond.
     const isBusy =
-      load.peak >= MANY_HELD &&
-      4 * (total(answers.late) + answers.redelivered) >= total(answers.all)
-    const busy = isBusy ? {held: load.peak, rate: total(answers.all) / load.time} : undefined
-    const doubt = isMinimum ? ' That is only a minimum: it began before the watch.' : ''
+      workerLoad.mostHeld >= MIN_BUFFERED_MESSAGES &&
+      4 * (sumAnswers(answers.late) + answers.redelivered) >= sumAnswers(answers.all)
+    const busy = isBusy
+      ? {held: workerLoad.mostHeld, rate: sumAnswers(answers.all) / workerLoad.busyMs}
+      : undefined
+    const caveat = isMinimum ? ' That is only a minimum: it began before the watch.' : ''
     return {
-      evidence: `Workers answer after the ack wait, so messages are processed twice. The wait is ${goDuration(wait)}, and a delivery took at least ${formatLowerBound(slowest)}.${doubt}`,
+      evidence: `Workers answer after the ack wait, so messages are processed twice. The wait is ${goDuration(wait)}, and a delivery took at least ${formatLowerBound(slowest)}.${caveat}`,
       advice: adviseOnLateAnswers(info, {slowest, isMinimum, load: busy}),
     }
   },
@@ -150,9 +159,9 @@ const EXPLANATIONS: Record<Cause, (seen: Observation) => {evidence: string; advi
   },
   unanswered(observation) {
     const {unanswered, hasSeenAnswer} = observation
-    const doubt = hasSeenAnswer ? '' : ' Workers in another account may answer unseen.'
+    const caveat = hasSeenAnswer ? '' : ' Workers in another account may answer unseen.'
     return {
-      evidence: `${countDeliveries(unanswered)} got no answer.${nameUnansweredMessages(observation)}${doubt}`,
+      evidence: `${countDeliveries(unanswered)} got no answer.${nameUnansweredMessages(observation)}${caveat}`,
       advice: advise(
         `A worker may still be working, or have them in its buffer. ${adviseWatchDuration(observation)} If no answer comes, check whether a worker crashes, forgets to acknowledge, or lacks permission`,
       ),
@@ -240,17 +249,17 @@ function describeNoCause(observation: Observation): string {
   }
 
   const pending = info.num_ack_pending ?? 0
-  const working = `${nameUnansweredMessages(observation)} A worker may still be working. ${adviseWatchDuration(observation)}`
-  if (overdue > 0) return `Some deliveries are overdue.${working}`
+  const namesAndAdvice = `${nameUnansweredMessages(observation)} A worker may still be working. ${adviseWatchDuration(observation)}`
+  if (overdue > 0) return `Some deliveries are overdue.${namesAndAdvice}`
   if (deliveries === 0 && pending > 0) {
     const messages = counted(pending, 'message')
-    return `No worker has answered or received anything. Unacknowledged from before: ${messages}.${working}`
+    return `No worker has answered or received anything. Unacknowledged from before: ${messages}.${namesAndAdvice}`
   }
-  if (pending > 0 && observation.overdueDetails.hasEarlier) {
-    return `Messages from before the watch are still unacknowledged.${working}`
+  if (pending > 0 && observation.overdueDetails.hasUnacknowledgedFromBefore) {
+    return `Messages from before the watch are still unacknowledged.${namesAndAdvice}`
   }
   if (deliveries === 0) return 'Nothing was delivered.'
   return hasSeenAnswer
     ? 'No late, rejected or unanswered delivery was seen.'
-    : `No worker has answered yet.${working}`
+    : `No worker has answered yet.${namesAndAdvice}`
 }

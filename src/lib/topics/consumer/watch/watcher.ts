@@ -18,18 +18,18 @@ import {Deliveries, listAckWaits} from './deliveries.ts'
 import type {EventPrinter} from './events.ts'
 import type {Observation} from './summary.ts'
 
-/** The time between two snapshots is a tenth of the ack wait, within these limits. */
+/** The state of the consumer is read ten times in each ack wait, within these limits. */
 const MIN_INTERVAL_MS = 100
 const MAX_INTERVAL_MS = 500
 
-const NOT_VISIBLE = {
+const VISIBILITY_WARNINGS = {
   interrupted:
     'Answers were not visible during a reconnect or an election. The deliveries during that time were not checked',
-  unseen:
+  someUnseen:
     'Some answers are not visible here, so missing ones prove nothing. Workers may be in another account or behind a leaf node, or the stream has deleted their messages',
-  foreign:
+  otherConsumer:
     'A consumer in another domain or account has the same names. Its answers look the same, so the counts include them, and no cause is named',
-  remote:
+  noneFromRemoteWorkers:
     'No answer from a worker was visible. Watch from the same account and servers as the workers',
 }
 
@@ -45,24 +45,26 @@ type Options = {
 }
 
 /**
- * Listens to the answers of a consumer's workers, and reads its state regularly. It must not
- * subscribe to their inboxes or pull requests: the server would treat them differently.
+ * Listens to the answers (ack, nak, term, progress) of a consumer's workers, and regularly takes a
+ * snapshot of its state. It must not subscribe to the inboxes or pull requests of the workers: the
+ * server would treat them differently.
  */
 export class ConsumerWatcher implements Recipient {
   private readonly api: JetStreamApi
   private readonly options: Options
   private readonly deliveries: Deliveries
-  private readonly answers = new AnswerCounts()
+  private readonly answerCounts = new AnswerCounts()
   private readonly started = performance.now()
-  private readonly warned = new Set<string>()
+  private readonly informedOf = new Set<string>()
+  /** From the latest snapshot. */
   private info: ConsumerInfo
   /** The hash of our account. It is requested for the first answer that names one. */
-  private accountHash: Promise<string | undefined> | undefined
+  private ownAccountHash: Promise<string | undefined> | undefined
   private hasSeenAnswer = false
   private wasInterrupted = false
+  /** Set by `takeSnapshot`, also if a new consumer has the name now. It ends the watch. */
   private isDeleted = false
-  /** Why the server refused subscriptions. */
-  private readonly refusals: string[] = []
+  private readonly subscriptionErrors: string[] = []
 
   constructor(api: JetStreamApi, info: ConsumerInfo, options: Options) {
     this.api = api
@@ -84,14 +86,15 @@ export class ConsumerWatcher implements Recipient {
     const ended = new AbortController()
     const stop = AbortSignal.any([signal, ended.signal])
 
-    // `Reception` does not await `ready`, so an error of the snapshots is kept until the end.
+    // `Reception` subscribes, and then calls `ready`. It does not await that, so an error of the
+    // snapshots is kept until the end.
     let snapshotFailure: unknown
     const hooks: Hooks = {
       reporter,
       refused: (error: unknown) => {
-        this.refusals.push(describeError(error).message)
+        this.subscriptionErrors.push(describeError(error).message)
         // Continue as long as one of the subscriptions is left.
-        return isDenied(error) && this.refusals.length < subjects.length
+        return isDenied(error) && this.subscriptionErrors.length < subjects.length
       },
       ready: () =>
         this.takeSnapshots(stop, () => reporter.notice(`Watching ${stream} > ${name}`))
@@ -117,7 +120,7 @@ export class ConsumerWatcher implements Recipient {
       stopWatchingConnection()
     }
     if (snapshotFailure) throw snapshotFailure
-    return this.observe()
+    return this.createObservation()
   }
 
   // As the `Recipient` of a `Reception`, the watcher gets `message` for each answer, `chunk` after
@@ -127,40 +130,43 @@ export class ConsumerWatcher implements Recipient {
     if (!answer) return
 
     const owner = readOwner(frame.subject)
-    if (owner) void this.addIfOwn(answer, owner)
-    else this.add(answer)
+    if (owner) void this.countIfForWatchedConsumer(answer, owner)
+    else this.countAndPrint(answer)
   }
 
   /** Drops an answer whose subject shows that it is for a consumer in another domain or account. */
-  private async addIfOwn(answer: Answer, owner: {domain: string; account: string}): Promise<void> {
+  private async countIfForWatchedConsumer(
+    answer: Answer,
+    owner: {domain: string; account: string},
+  ): Promise<void> {
     const {api} = this
     const isLocal = !api.isForeign && api.connection.info?.jetstream
     // The domain of the watched consumer: `_` for none, and undefined if it is unknown.
     const domain = isLocal ? (getOwnDomain(api) ?? '_') : readDomain(api.prefix)
-    let isOwn = domain === undefined || domain === owner.domain
+    let isForWatched = domain === undefined || domain === owner.domain
     const isImported = api.isForeign && !domain
     // A local consumer is in our account, and one behind an imported API is in another account. In
     // another domain, our account can have another name, so accounts are not compared there.
-    if (isOwn && (isLocal || isImported) && !api.isMinimal) {
-      this.accountHash ??= userInfo(api.connection).then(
+    if (isForWatched && (isLocal || isImported) && !api.isMinimal) {
+      this.ownAccountHash ??= userInfo(api.connection).then(
         ({account}) => account && toServerHash(account),
       )
-      const account = await this.accountHash
-      if (account) isOwn = isLocal ? account === owner.account : account !== owner.account
+      const account = await this.ownAccountHash
+      if (account) isForWatched = isLocal ? account === owner.account : account !== owner.account
     }
 
-    if (isOwn) this.add(answer)
-    else this.warnOnce('Ignoring answers for a consumer in another domain or account')
+    if (isForWatched) this.countAndPrint(answer)
+    else this.informOnce('Ignoring answers for a consumer in another domain or account')
     this.chunk()
   }
 
-  private add(answer: Answer): void {
+  private countAndPrint(answer: Answer): void {
     const {isRepeated, late} = this.deliveries.addAnswer(answer, performance.now())
     this.hasSeenAnswer = true
     // Each delivery counts once. `isRepeated` finds any second answer, but only to a tracked
     // delivery. `isSecondAck` finds only acknowledgements, but for any recent delivery.
-    const isSecondAck = this.answers.noteAckAndCheckRepeat(answer)
-    if (!isSecondAck && !isRepeated) this.answers.add(answer, late)
+    const isSecondAck = this.answerCounts.noteAckAndCheckRepeat(answer)
+    if (!isSecondAck && !isRepeated) this.answerCounts.add(answer, late)
     this.options.printer.answer(answer, late)
   }
 
@@ -182,8 +188,8 @@ export class ConsumerWatcher implements Recipient {
     await this.takeSnapshot(stop)
     onFirstSnapshot()
     while (!this.isDeleted) {
-      const tenth = minOfList(listAckWaits(this.info.config)) / 10 || MAX_INTERVAL_MS
-      await delay(Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, tenth)), stop)
+      const tenthOfAckWait = minOfList(listAckWaits(this.info.config)) / 10 || MAX_INTERVAL_MS
+      await delay(Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, tenthOfAckWait)), stop)
       await this.takeSnapshot(stop)
     }
     this.options.reporter.inform(
@@ -211,11 +217,15 @@ export class ConsumerWatcher implements Recipient {
     if (info.cluster?.leader !== before.cluster?.leader) this.noteInterruption()
     // After a reset, the consumer uses its sequences again.
     const isReset = (info.delivered?.consumer_seq ?? 0) < (before.delivered?.consumer_seq ?? 0)
-    if (isReset) this.answers.acksByDelivery.clear()
+    if (isReset) this.answerCounts.acksByDelivery.clear()
     this.info = info
     const overdue = this.deliveries.addSnapshot({info, requested, received: performance.now()})
-    if (this.deliveries.hasProofOfUnseenAnswers) this.warnOnce(NOT_VISIBLE.unseen)
-    if (overdue > 0 && !this.deliveries.countOpen().hasUnseenAnswers && !this.describeDoubt()) {
+    if (this.deliveries.hasProofOfUnseenAnswers) this.informOnce(VISIBILITY_WARNINGS.someUnseen)
+    if (
+      overdue > 0 &&
+      !this.deliveries.countOpen().hasUnseenAnswers &&
+      !this.explainUnreliableAnswers()
+    ) {
       this.options.printer.overdue(overdue)
       this.options.output.commit()
     }
@@ -223,42 +233,47 @@ export class ConsumerWatcher implements Recipient {
 
   /** The connection or the leader is lost, or the state of the consumer cannot be read. */
   private noteInterruption(error?: unknown): void {
-    this.deliveries.forget()
+    this.deliveries.restartTracking()
     this.wasInterrupted = true
-    if (error instanceof CliError) this.warnOnce(`Cannot read the consumer: ${error.message}`)
+    if (error instanceof CliError) this.informOnce(`Cannot read the consumer: ${error.message}`)
   }
 
-  private warnOnce(text: string): void {
-    if (!this.warned.has(text)) this.options.reporter.inform(text)
-    this.warned.add(text)
+  private informOnce(text: string): void {
+    if (!this.informedOf.has(text)) this.options.reporter.inform(text)
+    this.informedOf.add(text)
   }
 
   /** Why the visible answers may not be those of the workers; undefined if there is no doubt. */
-  private describeDoubt(): string | undefined {
-    if (this.deliveries.hasForeignAnswers) return NOT_VISIBLE.foreign
-    if (this.hasSeenAnswer || this.deliveries.count === 0) return undefined
-    if (this.refusals[0]) return `No answer from a worker was visible: ${this.refusals[0]}`
+  private explainUnreliableAnswers(): string | undefined {
+    if (this.deliveries.hasForeignAnswers) return VISIBILITY_WARNINGS.otherConsumer
+    if (this.hasSeenAnswer || this.deliveries.deliveryCount === 0) return undefined
+    if (this.subscriptionErrors[0]) {
+      return `No answer from a worker was visible: ${this.subscriptionErrors[0]}`
+    }
     const isRemote = this.api.isForeign || !this.api.connection.info?.jetstream
-    return isRemote ? NOT_VISIBLE.remote : undefined
+    return isRemote ? VISIBILITY_WARNINGS.noneFromRemoteWorkers : undefined
   }
 
-  private observe(): Observation {
+  private createObservation(): Observation {
     const {open, overdue, unanswered, hasUnseenAnswers} = this.deliveries.countOpen()
-    const doubt = this.describeDoubt() ?? (hasUnseenAnswers ? NOT_VISIBLE.unseen : undefined)
+    const whyUnreliable =
+      this.explainUnreliableAnswers() ??
+      (hasUnseenAnswers ? VISIBILITY_WARNINGS.someUnseen : undefined)
     return {
       info: this.info,
       elapsed: performance.now() - this.started,
-      deliveries: this.deliveries.count,
-      answers: this.answers,
+      deliveries: this.deliveries.deliveryCount,
+      answers: this.answerCounts,
       hasSeenAnswer: this.hasSeenAnswer,
       hasForeignAnswers: this.deliveries.hasForeignAnswers,
-      load: this.deliveries.load,
+      workerLoad: this.deliveries.workerLoad,
       overdueDetails: this.deliveries.describeOverdue(),
       open,
-      overdue: doubt ? 0 : overdue,
-      unanswered: doubt ? 0 : unanswered,
+      overdue: whyUnreliable ? 0 : overdue,
+      unanswered: whyUnreliable ? 0 : unanswered,
       // An interruption does not void the counts: the deliveries from before it are forgotten.
-      notVisible: doubt ?? (this.wasInterrupted ? NOT_VISIBLE.interrupted : undefined),
+      notVisible:
+        whyUnreliable ?? (this.wasInterrupted ? VISIBILITY_WARNINGS.interrupted : undefined),
       isDeleted: this.isDeleted,
     }
   }
