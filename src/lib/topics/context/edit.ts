@@ -17,29 +17,29 @@ import type {Reporter} from '#core/output/reporter.ts'
  * @returns the context, and whether its file has changed
  */
 export async function editContext(name: string, reporter: Reporter) {
-  const shown = readContext(name)
+  const beforeEdit = readContext(name)
   const original = {
     file: `${name}.yaml`,
-    text: contextToYaml(name, shown),
+    text: contextToYaml(name, beforeEdit),
     what: `context "${name}"`,
   }
   const parseChanges = (text: string) => {
-    const {context, leftOut} = contextFromYaml(text, shown)
-    const changed = contextKeys.filter(
-      (key) => JSON.stringify(shown[key]) !== JSON.stringify(context[key]),
+    const {context, notices} = contextFromYaml(text, beforeEdit)
+    const changedKeys = contextKeys.filter(
+      (key) => JSON.stringify(beforeEdit[key]) !== JSON.stringify(context[key]),
     )
-    if (changed.includes('url')) parseServers(context.url, 'url')
+    if (changedKeys.includes('url')) parseServers(context.url, 'url')
     parseDecode(context.decode, 'decode')
-    return {changes: Object.fromEntries(changed.map((key) => [key, context[key]])), leftOut}
+    return {changes: Object.fromEntries(changedKeys.map((key) => [key, context[key]])), notices}
   }
 
-  return editText(original, parseChanges, async ({changes, leftOut}) => {
+  return editText(original, parseChanges, async ({changes, notices}) => {
     refuseSchemaChanges(changes)
-    const isChanged = Object.keys(changes).length > 0
-    const result = isChanged
-      ? await updateContext(name, (saved) => ({...(saved ?? shown), ...changes}))
-      : {context: shown, changed: false}
-    for (const text of leftOut) reporter.inform(text)
+    const hasChanges = Object.keys(changes).length > 0
+    const result = hasChanges
+      ? await updateContext(name, (saved) => ({...(saved ?? beforeEdit), ...changes}))
+      : {context: beforeEdit, changed: false}
+    for (const text of notices) reporter.inform(text)
     return result
   })
 }
@@ -103,18 +103,18 @@ export function contextToYaml(name: string, context: Context): string {
 }
 
 /**
- * Parses an edited context. Errors never quote values. `leftOut` describes unknown keys without a
- * value.
+ * Parses an edited context. Errors never quote values. An unknown key without a value is no error:
+ * `notices` has a message for each.
  *
  * @param saved has the settings that the editor does not show
  */
 export function contextFromYaml(
   text: string,
   saved = emptyContext,
-): {context: Context; leftOut: string[]} {
+): {context: Context; notices: string[]} {
   const lines = new LineCounter()
   const withLine = (offset: number, what: string) => `line ${lines.linePos(offset).line}: ${what}`
-  const fault = (offset: number, what: string) => new CliError(withLine(offset, what))
+  const createError = (offset: number, what: string) => new CliError(withLine(offset, what))
 
   // The failsafe schema keeps text as written: the password 0123 is not a number, and NO is not a
   // boolean.
@@ -127,15 +127,15 @@ export function contextFromYaml(
 
   const [error] = document.errors
   // After a colon, the message quotes the text, which may be a secret.
-  if (error) throw fault(error.pos[0], `not YAML: ${error.message.split(': ', 1)[0]}`)
+  if (error) throw createError(error.pos[0], `not YAML: ${error.message.split(': ', 1)[0]}`)
 
   // These are the settings that SECTIONS lacks. Any other setting is cleared if the text omits it.
   const {schema, import_path, read_only, minimal_requests} = saved
   const context = {...emptyContext, schema, import_path, read_only, minimal_requests}
-  const leftOut: string[] = []
-  if (document.contents === null) return {context, leftOut}
+  const notices: string[] = []
+  if (document.contents === null) return {context, notices}
   if (!isMap<Scalar, unknown>(document.contents)) {
-    throw fault(0, 'settings must have the form NAME: VALUE')
+    throw createError(0, 'settings must have the form NAME: VALUE')
   }
 
   for (const {key: node, value} of document.contents.items) {
@@ -143,7 +143,7 @@ export function contextFromYaml(
     const key = contextKeys.find((known) => known === node.value)
     if (key) {
       Object.assign(context, {
-        [key]: parseSetting(key, value, (what) => fault(offset, `"${key}" ${what}`)),
+        [key]: parseSetting(key, value, (what) => createError(offset, `"${key}" ${what}`)),
       })
       continue
     }
@@ -151,32 +151,32 @@ export function contextFromYaml(
     // An unknown key is probably misspelt. Leaving it out is harmless only if it sets nothing.
     const problem = `${quote(String(node.value))} is not a valid context setting`
     const setsNothing = isScalar(value) && /^(|~|null|false)$/.test(String(value.value))
-    if (!setsNothing) throw fault(offset, problem)
+    if (!setsNothing) throw createError(offset, problem)
 
-    leftOut.push(withLine(offset, `${problem}; it was left out`))
+    notices.push(withLine(offset, `${problem}; it was left out`))
   }
 
-  return {context, leftOut}
+  return {context, notices}
 }
 
 /** Converts a YAML node to the type of a setting. The failsafe schema has left all values text. */
 function parseSetting(
   key: keyof Context,
   node: unknown,
-  fault: (what: string) => Error,
+  createError: (what: string) => Error,
 ): Context[keyof Context] {
   const isUnquoted = isScalar(node) && node.type === 'PLAIN'
   const isNull = node === null || (isUnquoted && /^(|~|null)$/.test(String(node.value)))
   if (key === 'windows_ca_certs_match') {
     if (isNull) return null
     const items = (node as {items?: unknown[]}).items
-    if (!items?.every(isScalar)) throw fault('must be a list of strings, or null')
+    if (!items?.every(isScalar)) throw createError('must be a list of strings, or null')
     return items.map((item) => String(item.value))
   }
 
-  if (!isScalar(node) && !isNull) throw fault('must be a string')
+  if (!isScalar(node) && !isNull) throw createError('must be a string')
   const value = isNull ? '' : String((node as {value: unknown}).value)
   if (typeof emptyContext[key] !== 'boolean') return value
-  if (!/^(true|false|)$/.test(value)) throw fault('must be true or false')
+  if (!/^(true|false|)$/.test(value)) throw createError('must be true or false')
   return value === 'true'
 }

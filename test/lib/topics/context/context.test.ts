@@ -111,10 +111,10 @@ describe('YAML', () => {
   }
 
   test('preserves every context', () => {
-    expect(contextFromYaml(contextToYaml('x', odd))).toEqual({context: odd, leftOut: []})
+    expect(contextFromYaml(contextToYaml('x', odd))).toEqual({context: odd, notices: []})
     expect(contextFromYaml(contextToYaml('a\u0085b', emptyContext))).toEqual({
       context: emptyContext,
-      leftOut: [],
+      notices: [],
     })
   })
 
@@ -123,7 +123,7 @@ describe('YAML', () => {
     '# only a comment\n',
     'user:\nurl: ~\ndescription: null\ntls_first:\nwindows_ca_certs_match:\n',
   ])('%j sets nothing', (text) =>
-    expect(contextFromYaml(text)).toEqual({context: emptyContext, leftOut: []}),
+    expect(contextFromYaml(text)).toEqual({context: emptyContext, notices: []}),
   )
 
   test.each([
