@@ -1,3 +1,5 @@
+// A bucket is a stream with one subject for each key. This file declares the flags of `kv add` and
+// `kv edit`, turns their values into the configuration of that stream, and shows it to the user.
 import {UsageError} from '#core/base/errors.ts'
 import {parseCount} from '#core/base/units.ts'
 import {
@@ -77,7 +79,7 @@ type Options = FlagValues<typeof addFlags & typeof editFlags>
 
 const toKeysSubject = (bucket: string) => `$KV.${bucket}.>`
 
-/** Accepts the name of the stream of a bucket, too. */
+/** Accepts `CONFIG`, and also the name of its stream, `KV_CONFIG`. */
 const parseBucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
 
 /**
@@ -108,8 +110,8 @@ export function changeKvConfig(
   bucket: string,
   options: Options,
 ): StreamConfig {
-  const {'max-value-size': size, 'mirror-domain': domain} = options
-  if (size !== undefined && size > MAX_VALUE_SIZE) {
+  const {'max-value-size': maxValueSize, 'mirror-domain': domain} = options
+  if (maxValueSize !== undefined && maxValueSize > MAX_VALUE_SIZE) {
     throw new UsageError(`--max-value-size must be at most ${MAX_VALUE_SIZE} bytes`)
   }
 
@@ -128,8 +130,8 @@ export function changeKvConfig(
     sources: (names: string[]) => addSources(base, bucket, names),
   })
 
-  // A mirror has no duplicate window. The server gives a former mirror the default one, unless the
-  // bucket has sources.
+  // A mirror has no duplicate window. The server gives a former mirror the default one only if it
+  // has no sources, so with sources it is set here.
   return isDetaching && config.sources?.length
     ? {...config, duplicate_window: defaultDuplicateWindow(config)}
     : config
@@ -165,21 +167,24 @@ function addSources(
 }
 
 export function renderKvInfo(info: StreamInfo): string {
-  const {config, mirror: state, sources: states} = info
+  const {config, mirror: mirrorState, sources: sourceStates} = info
   const {mirror, sources} = config
   return renderRecord(
     headline(KV, info),
     [
       {title: 'Configuration', rows: configurationRows(info)},
       {title: 'Metadata', rows: metadataRows(config)},
-      {title: 'Mirror Information', rows: mirror ? originRows('Origin Bucket', mirror, state) : []},
+      {
+        title: 'Mirror Information',
+        rows: mirror ? originRows('Origin Bucket', mirror, mirrorState) : [],
+      },
       {
         title: 'Sources Information',
         rows: (sources ?? []).flatMap((source) =>
           originRows(
             'Source Bucket',
             source,
-            states?.find(
+            sourceStates?.find(
               ({name, external}) => name === source.name && external?.api === source.external?.api,
             ),
           ),

@@ -1,5 +1,7 @@
 // A bucket stores each revision of a key as a message on the subject of that key. An entry is such
 // a revision: a value, or a marker that says that the key was deleted or purged, or has expired.
+// A `Frame` is a received message within the buffer `chunk`. Its headers are from `headersStart` to
+// `start`, and its body is from `start` to `end`.
 import {chooseEncoding, toTextOrBase64} from '#core/base/decode-text.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -87,8 +89,8 @@ export function entryFromFrame(
 /** Whether a message is a value, and not the marker of a deleted or expired key. */
 export function isValue(frame: Frame): boolean {
   const {chunk, headersStart, start} = frame
-  // The header block is in `chunk` from `headersStart` to `start`, where the body begins. Decoding
-  // it is slow, so that is done only if a line begins with the name of a marker's header.
+  // Decoding the headers is slow, so that is done only if a line begins with the name of a header
+  // that markers have.
   for (let i = headersStart; i < start; i++) {
     if (
       chunk[i] === LF &&
@@ -104,18 +106,18 @@ const LF = 10
 const OPERATION_HEADER = Buffer.from('KV-Operation')
 const REASON_HEADER = Buffer.from('Nats-Marker-Reason')
 const SIZE_BLOCK_START = Buffer.from('NATS/1.0\r\nNats-Msg-Size: ')
-const END_OF_HEADERS = Buffer.from('\r\n\r\n').length
+const HEADERS_END_BYTES = Buffer.from('\r\n\r\n').length
 
 /**
  * The size of an omitted body, if `Nats-Msg-Size` is the only header. This is faster than decoding
  * all headers.
  */
-function onlySizeHeader({chunk, headersStart, start}: Frame): number | undefined {
+function readSoleSizeHeader({chunk, headersStart, start}: Frame): number | undefined {
   const digitsStart = headersStart + SIZE_BLOCK_START.length
   if (start <= digitsStart || !hasBytes(chunk, headersStart, SIZE_BLOCK_START)) return undefined
 
   let size = 0
-  for (let i = digitsStart; i < start - END_OF_HEADERS; i++) {
+  for (let i = digitsStart; i < start - HEADERS_END_BYTES; i++) {
     const digit = chunk[i]! - 48
     if (digit < 0 || digit > 9) return undefined
     size = 10 * size + digit
@@ -126,9 +128,9 @@ function onlySizeHeader({chunk, headersStart, start}: Frame): number | undefined
 
 /** The size of a value in bytes, also if the consumer omits bodies (`headers_only`). */
 export function valueSize(frame: Frame): number {
-  // The body is [start, end). Only a message with headers and an empty body can have omitted it.
+  // The server replaces an omitted body by a header with its size.
   if (frame.end > frame.start || frame.headersStart === frame.start) return frame.end - frame.start
-  return onlySizeHeader(frame) ?? omittedSize(decodeHeaders(frame.headers)) ?? 0
+  return readSoleSizeHeader(frame) ?? omittedSize(decodeHeaders(frame.headers)) ?? 0
 }
 
 /** The JSON of an entry (docs/reference/output.md). */
@@ -175,9 +177,8 @@ export function toRecord(entry: Entry): EntryRecord {
 }
 
 /**
- * Whether a header describes the value, such as Content-Type. It is written again when the value
- * is. Other headers only apply to the message that was stored, such as an expected revision or a
- * message ID.
+ * Whether a header describes the value, such as Content-Type, so that a copy of the value keeps it.
+ * Other headers only apply to the message that was stored, such as an expected revision or its ID.
  */
 export const describesValue = ([name]: HeaderList[number]) =>
   !/^(Nats-|Nmqtt-|KV-Operation$)/.test(name)

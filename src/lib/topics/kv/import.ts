@@ -1,8 +1,9 @@
+// `kv import` sends one entry for each line of its input, without waiting for acknowledgements. An
+// entry is pending until it is stored, skipped or refused. A refusal that concerns only that entry
+// lets the import go on. Any other error is a failure: it stops the import, which then says from
+// which line to continue.
 // With --skip-existing, each entry expects a revision of its key: 0, or the one that this import
-// has stored. If the server reports a conflict, `resolveConflict` finds out who has written the
-// key. An entry can be sent twice in two ways. The publisher repeats the same message after a lost
-// acknowledgement (`wasRepeated`). And after a conflict with an entry that may be replaced, such as
-// a delete marker, a new message expects the revision of that entry (`isSecondTry`).
+// has stored. After a conflict, `resolveConflict` finds out who has written the key.
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, minOfList} from '#core/base/integers.ts'
@@ -47,7 +48,7 @@ const ENTRY_ERRORS = new Set<number>([
 /** Servers store messages with the same ID once. */
 const ID_HEADER = 'Nats-Msg-Id'
 
-const INEXACT_CONTINUATION =
+const SKIP_EXISTING_WARNING =
   'another run with --skip-existing skips the keys that this one has stored: if the rest of the input has newer revisions of them, they keep an old value. If the bucket has no keys of its own to keep, continue without --skip-existing'
 
 type ImportOptions = {
@@ -66,13 +67,16 @@ type ImportResult = {
   next_line?: number
 }
 
-type SentEntry = Outgoing & {key: string; line: number; isSecondTry?: boolean}
+type SentEntry = Outgoing & {
+  key: string
+  line: number
+  /** Set for the second and last try, which expects the revision that caused the conflict. */
+  isSentAfterConflict?: boolean
+}
 
 /**
- * Stores entries, one JSON object per line, with many in flight.
- *
  * Messages have IDs: after a reconnect or a new leader they are sent again, but stored once. That
- * may change their order, so only one entry of each key is in flight.
+ * may change their order, so only one entry of each key is pending.
  */
 export class BucketImport {
   stored = 0
@@ -81,49 +85,49 @@ export class BucketImport {
   private readonly bucket: Bucket
   private readonly options: ImportOptions
   private readonly publisher: StreamPublisher<SentEntry>
-  /** Woken when entries are settled: stored, skipped or refused. */
-  private readonly waiters = new PublishCondition()
+  /** Woken when entries are no longer pending. */
+  private readonly pendingChanged = new PublishCondition()
   private readonly runId = nuid.next()
-  /** The keys of entries in flight, by their lines in ascending order. */
+  /** The keys of the pending entries: by their lines in ascending order, and as a set. */
   private readonly pendingByLine = new Map<number, string>()
   private readonly pendingKeys = new Set<string>()
-  /** Aborted by `fail`. */
-  private readonly stop = new AbortController()
+  private readonly abortOnFailure = new AbortController()
   /** Stays empty without `skipExisting`, because only conflicts make it list the keys. */
-  private readonly existing: ExistingKeys
+  private readonly existingKeys: ExistingKeys
   /** With `skipExisting`, these keys do not count as existing until another client changes them. */
   private readonly ownRevisions = new OwnRevisions()
   /** The number of the line that was read last, from 1. */
-  private line = 0
-  /** The last line that was sent or skipped. */
-  private lastDoneLine = 0
-  /** The first line that has to be repeated. Despite its type, `error` can be any exception. */
+  private currentLine = 0
+  private lastSentOrSkippedLine = 0
+  /** Set by `stopAtLine`, to the earliest line. Despite its type, `error` can be any exception. */
   private failure: {line: number; error: CliError} | undefined
 
   constructor(bucket: Bucket, options: ImportOptions) {
     this.bucket = bucket
     this.options = options
-    this.existing = new ExistingKeys(bucket, {
+    this.existingKeys = new ExistingKeys(bucket, {
       reporter: options.reporter,
       interrupt: options.signal,
     })
-    const window = bucket.info?.config.duplicate_window ?? DUPLICATE_WINDOW_NS
+    const duplicateWindowNs = bucket.info?.config.duplicate_window ?? DUPLICATE_WINDOW_NS
 
     this.publisher = new StreamPublisher(bucket.api, {
-      signal: AbortSignal.any([options.signal, this.stop.signal]),
+      signal: AbortSignal.any([options.signal, this.abortOnFailure.signal]),
       outOfOrder: true,
       // The publisher repeats a message only within the duplicate window. Values for a mirror are
       // stored in its origin, whose window the publisher has to look up.
-      stream: bucket.info?.config.mirror ? undefined : {duplicateWindow: Number(window) / 1e6},
-      onStored: (entry, ack) => this.confirm(entry, ack!.seq),
+      stream: bucket.info?.config.mirror
+        ? undefined
+        : {duplicateWindow: Number(duplicateWindowNs) / 1e6},
+      onStored: (entry, ack) => this.noteStored(entry, ack!.seq),
       onRefused: (entry, error, wasRepeated) => {
         if (options.skipExisting && error.exitCode === ExitCode.Conflict) {
           void this.resolveConflict(entry, error, wasRepeated)
         } else {
-          this.refuse(entry, error)
+          this.noteRefused(entry, error)
         }
       },
-      onBatchEnd: () => this.waiters.wake(),
+      onBatchEnd: () => this.pendingChanged.wake(),
     })
   }
 
@@ -135,57 +139,64 @@ export class BucketImport {
     openInput: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
   ): Promise<ImportResult> {
     const {signal} = this.options
-    const ended = AbortSignal.any([signal, this.stop.signal])
+    const interruptedOrFailed = AbortSignal.any([signal, this.abortOnFailure.signal])
     try {
-      await this.sendLines(openInput(ended), ended)
+      await this.sendLines(openInput(interruptedOrFailed), interruptedOrFailed)
     } catch (error) {
       // Aborting the input causes an error, too.
-      if (!ended.aborted) this.fail(this.lastDoneLine + 1, error as CliError)
+      if (!interruptedOrFailed.aborted) {
+        this.stopAtLine(this.lastSentOrSkippedLine + 1, error as CliError)
+      }
     }
 
-    const isSettled = () => this.pendingByLine.size === 0
-    if (!signal.aborted) await this.waiters.until(() => isSettled() || signal.aborted)
-    if (signal.aborted) await this.waiters.until(isSettled, LAST_WAIT_MS)
+    const isNothingPending = () => this.pendingByLine.size === 0
+    if (!signal.aborted) await this.pendingChanged.until(() => isNothingPending() || signal.aborted)
+    if (signal.aborted) await this.pendingChanged.until(isNothingPending, LAST_WAIT_MS)
     this.publisher.close()
-    return this.reportResult()
+    return this.reportOrThrow()
   }
 
-  private async sendLines(input: AsyncIterable<Uint8Array>, ended: AbortSignal): Promise<void> {
-    const {publisher, waiters, pendingKeys} = this
+  private async sendLines(
+    input: AsyncIterable<Uint8Array>,
+    interruptedOrFailed: AbortSignal,
+  ): Promise<void> {
+    const {publisher, pendingChanged, pendingKeys} = this
     const {fromLine, reporter} = this.options
     for await (const lines of readLineBatches(this.bucket, input, fromLine, reporter)) {
       for (const bytes of lines) {
         const entry = this.readNextLine(bytes)
         // Wait only if necessary: messages that are sent without a pause leave in one write.
         if (entry && pendingKeys.has(entry.key)) {
-          await waiters.until(() => !pendingKeys.has(entry.key) || ended.aborted)
+          await pendingChanged.until(
+            () => !pendingKeys.has(entry.key) || interruptedOrFailed.aborted,
+          )
         }
         if (entry && publisher.full) await publisher.ready()
-        if (entry && !ended.aborted) this.sendEntry(entry)
+        if (entry && !interruptedOrFailed.aborted) this.sendEntry(entry)
 
-        if (ended.aborted) return
-        this.lastDoneLine = this.line
+        if (interruptedOrFailed.aborted) return
+        this.lastSentOrSkippedLine = this.currentLine
       }
     }
   }
 
   /** Returns the entry of a line, unless that is skipped. */
   private readNextLine(bytes: Buffer): NewEntry | undefined {
-    this.line++
-    if (this.line < this.options.fromLine || isBlank(bytes)) return undefined
+    this.currentLine++
+    if (this.currentLine < this.options.fromLine || isBlank(bytes)) return undefined
 
     const entry = parseEntryBytes(bytes)
     const {key} = entry
-    const isOfOtherClient =
-      this.existing.has(key) && !this.pendingKeys.has(key) && !this.ownRevisions.get(key)
-    if (!isOfOtherClient) return entry
+    const hasValueOfOtherClient =
+      this.existingKeys.has(key) && !this.pendingKeys.has(key) && !this.ownRevisions.get(key)
+    if (!hasValueOfOtherClient) return entry
 
     this.skipped++
     return undefined
   }
 
   private sendEntry(entry: NewEntry): void {
-    const {bucket, line} = this
+    const {bucket, currentLine: line} = this
     const {key, value: data} = entry
     const headers = createEntryHeaders(entry)
     if (this.options.skipExisting) headers.unshift(revisionHeader(this.ownRevisions.get(key) ?? 0))
@@ -207,20 +218,20 @@ export class BucketImport {
     })
   }
 
-  private confirm(entry: SentEntry, revision: Integer): void {
+  private noteStored(entry: SentEntry, revision: Integer): void {
     this.stored++
     if (this.options.skipExisting) this.ownRevisions.set(entry.key, revision)
-    this.settle(entry)
+    this.removePending(entry)
   }
 
-  private settle({line, key}: SentEntry): void {
+  private removePending({line, key}: SentEntry): void {
     this.pendingByLine.delete(line)
     this.pendingKeys.delete(key)
   }
 
-  private refuse(entry: SentEntry, error: CliError): void {
+  private noteRefused(entry: SentEntry, error: CliError): void {
     const {line, key} = entry
-    this.settle(entry)
+    this.removePending(entry)
     this.refused++
 
     if (this.refused <= MAX_LISTED) {
@@ -231,51 +242,59 @@ export class BucketImport {
 
     const isEntryError =
       error instanceof ApiError ? ENTRY_ERRORS.has(error.errCode) : error instanceof MessageTooLarge
-    if (!isEntryError) this.fail(line, error)
+    if (!isEntryError) this.stopAtLine(line, error)
   }
 
   /** Stops sending after an error that concerns more than one entry. */
-  private fail(line: number, error: CliError): void {
+  private stopAtLine(line: number, error: CliError): void {
     if (!this.failure || line < this.failure.line) this.failure = {line, error}
-    this.stop.abort()
+    this.abortOnFailure.abort()
   }
 
-  /** Skips an entry if another client has written its key, and otherwise sends it again. */
+  /**
+   * Skips an entry if another client has written its key, and otherwise sends it again.
+   *
+   * @param wasRepeated whether the publisher sent this message again, after a lost acknowledgement
+   */
   private async resolveConflict(
     entry: SentEntry,
     conflict: CliError,
     wasRepeated = false,
   ): Promise<void> {
-    const {key, isSecondTry} = entry
+    const {key, isSentAfterConflict} = entry
     const ownRevision = this.ownRevisions.get(key)
     try {
       // The key need not be looked up if another client has won against the second try, or if the
       // list has the key. But only a lookup shows whether a repeated message is stored.
-      let isKnownTaken = false
-      if (!wasRepeated && isSecondTry) {
-        isKnownTaken = true
+      let isSurelyWrittenByOther = false
+      if (!wasRepeated && isSentAfterConflict) {
+        isSurelyWrittenByOther = true
       } else if (!wasRepeated && !ownRevision) {
-        isKnownTaken = await this.existing.hasAfterConflict(key)
+        isSurelyWrittenByOther = await this.existingKeys.hasAfterConflict(key)
       }
 
-      const newest = isKnownTaken ? undefined : await newestEntry(this.bucket, key)
+      const newest = isSurelyWrittenByOther ? undefined : await newestEntry(this.bucket, key)
       const newestId = newest && getMessageId(newest)
       if (newestId && newestId === getMessageId(entry)) {
         // The server checks the revision before the ID, so a repeated entry conflicts with itself.
-        this.confirm(entry, newest.revision)
-      } else if (!isKnownTaken && !isSecondTry && mayReplace(newest, ownRevision)) {
-        await this.sendAgain(entry, newest?.revision ?? 0)
+        this.noteStored(entry, newest.revision)
+      } else if (
+        !isSurelyWrittenByOther &&
+        !isSentAfterConflict &&
+        mayReplace(newest, ownRevision)
+      ) {
+        await this.sendAfterConflict(entry, newest?.revision ?? 0)
       } else {
         this.skipped++
-        this.settle(entry)
+        this.removePending(entry)
       }
     } catch (error) {
-      this.refuse(entry, error instanceof CliError ? error : conflict)
+      this.noteRefused(entry, error instanceof CliError ? error : conflict)
     }
-    this.waiters.wake()
+    this.pendingChanged.wake()
   }
 
-  private async sendAgain(entry: SentEntry, revision: Integer): Promise<void> {
+  private async sendAfterConflict(entry: SentEntry, revision: Integer): Promise<void> {
     const {publisher} = this
     if (publisher.full) await publisher.ready()
     if (this.options.signal.aborted) return
@@ -287,30 +306,43 @@ export class BucketImport {
       name,
       name === ID_HEADER ? `${value}.2` : value,
     ])
-    publisher.send({...entry, isSecondTry: true, headers: [revisionHeader(revision), ...headers]})
+    publisher.send({
+      ...entry,
+      isSentAfterConflict: true,
+      headers: [revisionHeader(revision), ...headers],
+    })
   }
 
-  /** The line to continue from; undefined if all are done. */
-  private get nextLine(): number | undefined {
+  /** The first line that is pending, has failed, or was not sent; undefined if all are done. */
+  private get lineToContinueFrom(): number | undefined {
     const [firstPending] = this.pendingByLine.keys()
     const unfinished = [firstPending, this.failure?.line].filter((line) => line !== undefined)
     if (unfinished.length > 0) return minOfList(unfinished)
-    return this.options.signal.aborted ? this.lastDoneLine + 1 : undefined
+    return this.options.signal.aborted ? this.lastSentOrSkippedLine + 1 : undefined
   }
 
   /** Says where to continue, and returns the result only if every line was stored or skipped. */
-  private reportResult(): ImportResult {
-    const {stored, skipped, refused, failure, nextLine} = this
+  private reportOrThrow(): ImportResult {
+    const {stored, skipped, refused, failure, lineToContinueFrom} = this
     const {signal, reporter} = this.options
-    const result = {bucket: this.bucket.name, stored, skipped, refused, next_line: nextLine}
+    const result = {
+      bucket: this.bucket.name,
+      stored,
+      skipped,
+      refused,
+      next_line: lineToContinueFrom,
+    }
     if (refused > MAX_LISTED) {
       reporter.inform(`Not stored: ${counted(refused - MAX_LISTED, 'more line')}`)
     }
 
-    if (nextLine !== undefined) {
-      const advice = nextLine > 1 ? `; to continue, add --from-line ${nextLine}` : ''
-      reporter.inform(`Stopped at line ${nextLine}, with ${countedEntries(stored)} stored${advice}`)
-      if (this.options.skipExisting && stored > 0) reporter.warn(INEXACT_CONTINUATION)
+    if (lineToContinueFrom !== undefined) {
+      const advice =
+        lineToContinueFrom > 1 ? `; to continue, add --from-line ${lineToContinueFrom}` : ''
+      reporter.inform(
+        `Stopped at line ${lineToContinueFrom}, with ${countedEntries(stored)} stored${advice}`,
+      )
+      if (this.options.skipExisting && stored > 0) reporter.warn(SKIP_EXISTING_WARNING)
     }
 
     if (signal.aborted) throw signal.reason

@@ -1,4 +1,6 @@
-// The input of `kv import`: one JSON object for each entry, as `kv export` writes them.
+// `kv import` reads one JSON object for each entry, as `kv export` writes them. An object from
+// `kv get --json --decode` also has a readable form of its value, in the field `decoded`. That
+// field is not imported, so it is an error if the user has edited it instead of `value`.
 import {isUtf8} from 'node:buffer'
 import {toUtf8} from '#core/base/decode-text.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -62,7 +64,7 @@ export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList =
  * The lines of an input in UTF-8, in batches and not yet parsed. In a JSON array, each object
  * counts as a line.
  *
- * @param fromLine the first line whose `decoded` is checked; the caller skips those before it
+ * @param fromLine earlier lines are yielded too, but their `decoded` is not checked
  * @throws CliError for a line that is too long, or whose `decoded` was edited
  */
 export async function* readLineBatches(
@@ -72,20 +74,20 @@ export async function* readLineBatches(
   reporter: Reporter,
 ): AsyncGenerator<Buffer[]> {
   let linesToSkip = fromLine - 1
-  let check: DecodedCheck | undefined
+  let checkUnedited: DecodedCheck | undefined
   for await (const lines of splitInput(bucket, input)) {
-    const imported = linesToSkip > 0 ? lines.slice(linesToSkip) : lines
+    const linesToCheck = linesToSkip > 0 ? lines.slice(linesToSkip) : lines
     linesToSkip -= lines.length
 
-    // Few inputs have this field, and its check has to load the codecs. So it is done here, and the
-    // callers can parse each line without waiting.
-    for (const line of imported.filter((one) => one.includes('"decoded"'))) {
-      check ??= await (await import('#core/codecs/edited.ts')).openDecodedCheck(
+    // The check has to load the codecs, which few inputs need. It runs here, so that the callers
+    // can parse each line without an `await`.
+    for (const line of linesToCheck.filter((one) => one.includes('"decoded"'))) {
+      checkUnedited ??= await (await import('#core/codecs/edited.ts')).openDecodedCheck(
         {},
         EDIT_HINT,
         reporter,
       )
-      checkDecoded(bucket, line.toString(), check)
+      checkDecoded(bucket, line.toString(), checkUnedited)
     }
     yield lines
   }
@@ -94,12 +96,11 @@ export async function* readLineBatches(
 const EDIT_HINT = 'to store "decoded", use nats kv put --encode FORMAT'
 
 /**
- * Entries of `kv get --json --decode` have the value twice, but only `value` is imported. `check`
- * decodes `value` again, and compares the result with `decoded`.
+ * Lets `checkUnedited` decode `value` again, and compare the result with `decoded`.
  *
  * @throws CliError if only `decoded` was edited
  */
-function checkDecoded({name}: Bucket, line: string, check: DecodedCheck): void {
+function checkDecoded({name}: Bucket, line: string, checkUnedited: DecodedCheck): void {
   let entry: NewEntry
   try {
     entry = parseEntry(line)
@@ -111,7 +112,7 @@ function checkDecoded({name}: Bucket, line: string, check: DecodedCheck): void {
   const {decoded} = parseJson(line) as {decoded?: unknown}
   try {
     if (decoded !== undefined) {
-      check(
+      checkUnedited(
         {subject: `$KV.${name}.${entry.key}`, headers: entry.headers, data: entry.value},
         decoded,
       )
@@ -180,20 +181,20 @@ export async function checkEntries(
   reporter: Reporter,
   onEntry: (entry: NewEntry) => void,
 ) {
-  let line = 0
-  let entries = 0
+  let lineNumber = 0
+  let entryCount = 0
   for await (const lines of readLineBatches(bucket, input, fromLine, reporter)) {
     for (const bytes of lines) {
-      line++
-      if (line < fromLine || isBlank(bytes)) continue
+      lineNumber++
+      if (lineNumber < fromLine || isBlank(bytes)) continue
 
-      entries++
+      entryCount++
       let entry: NewEntry
       try {
         entry = parseEntryBytes(bytes)
       } catch (error) {
         if (!(error instanceof CliError)) throw error
-        throw new CliError(`line ${formatNumber(line)}: ${error.message}`, {
+        throw new CliError(`line ${formatNumber(lineNumber)}: ${error.message}`, {
           exitCode: ExitCode.Usage,
           hint: error.hint,
         })
@@ -202,7 +203,7 @@ export async function checkEntries(
     }
   }
 
-  return entries
+  return entryCount
 }
 
 const SPACE = 0x20

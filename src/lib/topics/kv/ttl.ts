@@ -1,8 +1,9 @@
-// A value can have a TTL. Its lifetime, after which the server really removes it, can differ: the
-// maximum age of the bucket shortens it, and in a bucket with a history, the server raises it to
-// the marker TTL. That is the time for which the bucket keeps the marker of an expired key.
+// The TTL of a value is what the user asks for. Its lifetime is the time after which the server
+// really removes it. The maximum age of the bucket can shorten it. In a bucket with a history, the
+// server raises it to the marker TTL, which is how long the marker of an expired key is kept.
 // The server removes only the revision that has expired. So an older value that lasts longer comes
 // back, and an older marker that lasts longer hides the expiry from watchers.
+// `bucket.info` is undefined if the user may not read the settings of the bucket.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -32,16 +33,16 @@ const getMaxAge = ({info}: Bucket) => Number(info?.config.max_age ?? 0) || Infin
 const getLifetime = (bucket: Bucket, ttl: number | undefined) =>
   ttl === Infinity ? ttl : Math.min(ttl ?? Infinity, getMaxAge(bucket))
 
-/** The same for a new value, whose TTL the server may raise. */
+/** Like `getLifetime`, for a new value, whose TTL the server may raise to the marker TTL. */
 async function findNewLifetime(bucket: Bucket, ttl: Integer): Promise<number> {
-  const {subject_delete_marker_ttl: markerTtl = 0, max_msgs_per_subject: history = 1} =
+  const {subject_delete_marker_ttl: markerTtl = 0, max_msgs_per_subject: historySize = 1} =
     bucket.info?.config ?? {}
-  const minTtl = Math.floor(Number(markerTtl) / NS_PER_SECOND) * NS_PER_SECOND
+  const markerTtlRoundedDown = Math.floor(Number(markerTtl) / NS_PER_SECOND) * NS_PER_SECOND
   const isRaised =
-    roundUpToSeconds(ttl) < minTtl &&
-    history !== 1 &&
+    roundUpToSeconds(ttl) < markerTtlRoundedDown &&
+    historySize !== 1 &&
     (await jetstreamHas(bucket.api, 'raisesTtlToMarker'))
-  return getLifetime(bucket, isRaised ? minTtl : roundUpToSeconds(ttl))
+  return getLifetime(bucket, isRaised ? markerTtlRoundedDown : roundUpToSeconds(ttl))
 }
 
 /** Whether a revision is still stored when a new value with this lifetime expires. */
@@ -49,10 +50,10 @@ function outlasts(bucket: Bucket, {created, headers}: Entry, lifetime: number): 
   if (bucket.info?.config.max_msgs_per_subject === 1) return false
 
   const now = serverClock(bucket.info)
-  const age = Math.max(0, now - created) * 1e6
+  const ageNs = Math.max(0, now - created) * 1e6
   // `findTtl` reads a header block, not a list.
   const block = encodeHeaders(headers ?? [])
-  return getLifetime(bucket, block && findTtl(Buffer.from(block))) - age > lifetime
+  return getLifetime(bucket, block && findTtl(Buffer.from(block))) - ageNs > lifetime
 }
 
 /**
@@ -70,7 +71,7 @@ export async function createExpiringValue(
   const {ttl} = options
   const lifetime = await findNewLifetime(bucket, ttl)
   const {revision, marker} = await createValue(bucket, key, value, options)
-  warnOfExpiry(bucket, key, {ttl, lifetime, markers: marker ? [marker] : []}, reporter)
+  warnOfExpiry(bucket, key, {ttl, lifetime, olderMarkers: marker ? [marker] : []}, reporter)
   return revision
 }
 
@@ -81,13 +82,13 @@ export async function createExpiringValue(
  * @throws CliError if it has one; as putValue
  */
 export async function putExpiringValue(
-  opened: Bucket,
+  bucketAtStart: Bucket,
   key: string,
   value: Uint8Array,
   options: ExpiringOptions,
   reporter: Reporter,
 ): Promise<Integer> {
-  const {api, name, info} = opened
+  const {api, name, info} = bucketAtStart
   if (info?.config.mirror) {
     throw new CliError(
       `bucket ${name} is a mirror: cannot check whether an older revision would come back when the value expires`,
@@ -98,25 +99,32 @@ export async function putExpiringValue(
   }
 
   const {ttl} = options
-  const lifetime = await findNewLifetime(opened, ttl)
+  const lifetime = await findNewLifetime(bucketAtStart, ttl)
   // Without a history, nothing can come back. Without `allow_msg_ttl`, `putValue` throws.
   if (info && (info.config.max_msgs_per_subject === 1 || !info.config.allow_msg_ttl)) {
-    const revision = await putValue(opened, key, value, options)
-    warnOfExpiry(opened, key, {ttl, lifetime, markers: []}, reporter)
+    const revision = await putValue(bucketAtStart, key, value, options)
+    warnOfExpiry(bucketAtStart, key, {ttl, lifetime, olderMarkers: []}, reporter)
     return revision
   }
 
   // The write expects the newest inspected revision. After a conflict, the history is read again.
   for (let attempt = 1; ; attempt++) {
-    const bucket = attempt === 1 ? opened : await Bucket.open(api, name)
-    const {newest, returning, markers} = await inspectHistory(bucket, key, lifetime, reporter)
-    const {expected = newest} = options
+    const bucket = attempt === 1 ? bucketAtStart : await Bucket.open(api, name)
+    const {newestRevision, revisionComingBack, markers} = await inspectHistory(
+      bucket,
+      key,
+      lifetime,
+      reporter,
+    )
+    const {expected = newestRevision} = options
     // For a wrong `expected`, `putValue` fails instead, with the conflict that scripts check for.
-    if (returning !== undefined && expected === newest) throw createRefusal(name, key, returning)
+    if (revisionComingBack !== undefined && expected === newestRevision) {
+      throw createComebackError(name, key, revisionComingBack)
+    }
 
     try {
       const revision = await putValue(bucket, key, value, {...options, expected})
-      warnOfExpiry(bucket, key, {ttl, lifetime, markers}, reporter)
+      warnOfExpiry(bucket, key, {ttl, lifetime, olderMarkers: markers}, reporter)
       return revision
     } catch (error) {
       const isConflict = error instanceof CliError && error.exitCode === ExitCode.Conflict
@@ -128,18 +136,18 @@ export async function putExpiringValue(
 /**
  * Reads the history of a key before it gets a new value with this lifetime.
  *
- * @returns `newest`: its newest revision, or 0. `returning`: the revision of the value that would
- *   come back when the new one expires. `markers`: those that stay in its history.
+ * @returns its newest revision, or 0; the revision of the value that would come back when the new
+ *   one expires, if any; and the delete and purge markers that stay in its history
  */
 async function inspectHistory(bucket: Bucket, key: string, lifetime: number, reporter: Reporter) {
   const entries: Entry[] = []
-  let returning: Integer | undefined
+  let revisionComingBack: Integer | undefined
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = entryFromFrame(bucket, frame, delivered)
     if (entry) entries.push(entry)
-    // The last revision with a longer lifetime decides, whatever its age is.
+    // The last revision with a longer lifetime comes back if it is a value. Its age is ignored.
     if (getLifetime(bucket, findTtl(frame.headers)) > lifetime) {
-      returning = isValue(frame) ? delivered.sequence : undefined
+      revisionComingBack = isValue(frame) ? delivered.sequence : undefined
     }
   }
   await readRevisions(bucket, [key], {message}, {reporter})
@@ -147,7 +155,7 @@ async function inspectHistory(bucket: Bucket, key: string, lifetime: number, rep
   // The new value pushes the oldest revision out of a full history.
   const isFull = entries.length === bucket.info?.config.max_msgs_per_subject
   const markers = entries.slice(isFull ? 1 : 0).filter(({operation}) => operation !== 'PUT')
-  return {newest: entries.at(-1)?.revision ?? 0, returning, markers}
+  return {newestRevision: entries.at(-1)?.revision ?? 0, revisionComingBack, markers}
 }
 
 type Expiry = {
@@ -155,13 +163,13 @@ type Expiry = {
   ttl: Integer
   lifetime: number
   /** The older delete and purge markers of the key. */
-  markers: Entry[]
+  olderMarkers: Entry[]
 }
 
 /** Warns if a new value will not expire as asked, or if watchers will not learn of it. */
 function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, reporter: Reporter): void {
   const {name, info} = bucket
-  const {ttl, lifetime, markers} = expiry
+  const {ttl, lifetime, olderMarkers} = expiry
   if (!info || info.config.mirror) {
     const reason = info ? 'the bucket is a mirror' : 'you may not read the settings of the bucket'
     reporter.warn(`not checked whether ${name} > ${key} expires as asked: ${reason}`)
@@ -179,7 +187,7 @@ function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, reporter: Rep
     reporter.warn(
       `${unnoticed}: the bucket has no marker TTL; set one: ${shellLine`nats kv edit ${name} --marker-ttl 1s`}`,
     )
-  } else if (markers.some((marker) => outlasts(bucket, marker, lifetime))) {
+  } else if (olderMarkers.some((marker) => outlasts(bucket, marker, lifetime))) {
     // The server writes a marker only when it removes the last revision of a key.
     reporter.warn(
       `${unnoticed}: the marker of an earlier deletion lasts longer; ${suggestPurge(name, key)}`,
@@ -197,7 +205,7 @@ function explainLifetime({name}: Bucket, {ttl, lifetime}: Expiry): string {
 const suggestPurge = (bucket: string, key: string) =>
   `use a bucket with a history of 1, or check the revisions with \`${shellLine`nats kv history ${bucket} ${key}`}\` and delete them before you set the key: ${shellLine`nats kv purge ${bucket} ${key} --ttl 1s`}`
 
-const createRefusal = (bucket: string, key: string, revision: Integer) =>
+const createComebackError = (bucket: string, key: string, revision: Integer) =>
   new CliError(
     `revision ${revision} of ${bucket} > ${key} would come back when the new value expires`,
     {hint: suggestPurge(bucket, key)},

@@ -1,3 +1,5 @@
+// A write to a key publishes one message. A deletion or a purge is such a message, too: a marker.
+// A write can expect a revision of the key, and causes a conflict if the key is at another one.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -59,7 +61,7 @@ export const putValue = (
 ): Promise<Integer> => write(bucket, key, 'PUT', value, options)
 
 /** Maximum number of attempts if the key is deleted again during each one. */
-const MAX_CREATE_RETRIES = 20
+const MAX_CREATE_ATTEMPTS = 20
 
 /**
  * Sets the value of a key that has none, such as a new, deleted or expired key.
@@ -73,6 +75,7 @@ export async function createValue(
   value: Uint8Array,
   {ttl, headers}: Pick<WriteOptions, 'ttl' | 'headers'>,
 ) {
+  // The first attempt expects no entry. After a conflict with a marker, the next one expects that.
   let marker: Entry | undefined
   for (let attempt = 1; ; attempt++) {
     try {
@@ -82,13 +85,13 @@ export async function createValue(
       if (!(error instanceof ConflictError)) throw error
 
       const {newest} = error
-      const found = newest?.revision ?? 0
-      if (newest?.operation === 'PUT' || attempt === MAX_CREATE_RETRIES) {
+      const newestRevision = newest?.revision ?? 0
+      if (newest?.operation === 'PUT' || attempt === MAX_CREATE_ATTEMPTS) {
         throw new ConflictError(
           bucket,
           key,
           newest,
-          `key exists: ${bucket.name} > ${key} is at revision ${found}`,
+          `key exists: ${bucket.name} > ${key} is at revision ${newestRevision}`,
         )
       }
 
@@ -151,11 +154,12 @@ async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
   return new CliError(`bucket ${name} does not allow per-key TTLs`, {hint})
 }
 
-const refusesTtl = ({info}: Bucket): boolean => info !== undefined && !info.config.allow_msg_ttl
+const isKnownToRefuseTtl = ({info}: Bucket): boolean =>
+  info !== undefined && !info.config.allow_msg_ttl
 
 /** @throws CliError if the bucket is known not to allow a TTL per key */
 export async function checkAllowsTtl(bucket: Bucket): Promise<void> {
-  if (refusesTtl(bucket)) throw await createNoTtlError(bucket)
+  if (isKnownToRefuseTtl(bucket)) throw await createNoTtlError(bucket)
 }
 
 async function write(
@@ -163,12 +167,12 @@ async function write(
   key: string,
   operation: KeyOperation,
   data: Uint8Array = EMPTY,
-  {expected, ttl, headers: given = []}: WriteOptions = {},
+  {expected, ttl, headers: extraHeaders = []}: WriteOptions = {},
 ): Promise<Integer> {
   const {api, name} = bucket
-  if (ttl && refusesTtl(bucket)) throw await createNoTtlError(bucket)
+  if (ttl && isKnownToRefuseTtl(bucket)) throw await createNoTtlError(bucket)
 
-  const headers = [...operationHeaders(operation), ...given]
+  const headers = [...operationHeaders(operation), ...extraHeaders]
   if (expected !== undefined) headers.push(revisionHeader(expected))
   if (ttl) headers.push(['Nats-TTL', `${(BigInt(ttl) + 999_999_999n) / 1_000_000_000n}s`])
   // For a mirror or another domain, this differs from the subject under which the key is stored.
@@ -190,9 +194,8 @@ async function write(
     }
     if (!isWrongSequence(error)) throw error
 
-    // The error names the entry that has caused the conflict, which `compareAndSet` has usually
-    // just read. If that read found nothing or the expected revision, the entry may be stored by
-    // now.
+    // `compareAndSet` has usually just called `refreshNewest`. If that has not found the entry that
+    // caused the conflict, the entry was not stored yet, and may be by now.
     if (!newest || newest.revision === expected) await refreshNewest()
     throw createWrongRevisionError(bucket, key, newest, expected)
   }
@@ -220,7 +223,7 @@ export async function purgeMatching(
 }
 
 /**
- * @param remedy what to do with the origin instead
+ * @param remedy what to do instead; the message continues with "its origin, bucket NAME"
  * @throws CliError for a mirror, where nothing can be removed
  */
 export function refuseMirror({info, name}: Bucket, remedy = 'remove its keys from'): void {

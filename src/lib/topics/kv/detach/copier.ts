@@ -2,7 +2,8 @@
 // copy is the same entry under the bucket's own prefix. A copy has two extra headers: a condition
 // (the expected revision), so that it does not replace what an application writes meanwhile, and a
 // mark with the revision of its original, so that a second run knows where to continue. If the size
-// limit leaves no room for these, the mark is omitted first, and then the condition.
+// limit leaves no room for these, the mark is omitted first, and then the condition. The mark has
+// nothing to do with a delete or purge marker, which is an entry.
 import {hash} from 'node:crypto'
 import {deferredRejection} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -33,7 +34,7 @@ const HEADER_VARIATION_BYTES = 30
 type NewestEntry = {
   revision: Integer
   /** The revision of the original that it is a copy of; undefined if it is not known as a copy. */
-  original?: Integer
+  originalRevision?: Integer
   /** Only for an entry without a mark, to compare it with the originals. */
   digest?: string
 }
@@ -41,18 +42,19 @@ type NewestEntry = {
 type Copy = Outgoing & {resolve(revision: Integer): void; reject(error: Error): void}
 
 /**
- * Copies entries to the keys of their bucket. It continues a key only if that has no entry, or its
- * newest entry is a copy. Everything else was written by an application, and is newer.
+ * Copies originals. It writes to a key only if that has no entry yet, or its newest entry is a
+ * copy. Any other entry was written by an application, and is newer than all originals.
  *
  * Call `readExistingEntries`, then `recognizeUnmarkedCopy` for each original, and then `copyAll`.
  */
 export class Copier {
-  stored = 0
+  storedCopies = 0
   /** Whether copies get a TTL. A caller that enables TTLs in the bucket must set this. */
   allowsTtl: boolean
   private readonly bucket: Bucket
   private readonly context: ReadContext
-  private readonly newest = new Map<string, NewestEntry>()
+  /** Filled by `readExistingEntries`, and updated after each copy and each lookup of a key. */
+  private readonly newestByKey = new Map<string, NewestEntry>()
   /** Open only during `copyAll`. */
   private publisher!: StreamPublisher<Copy>
   private readonly getSecondsLeft: ReturnType<typeof createTtlReader>
@@ -60,29 +62,32 @@ export class Copier {
   private readonly maxMessageBytes: number
 
   constructor(bucket: Bucket, context: ReadContext) {
-    const {max_msg_size: size = -1, allow_msg_ttl: allowsTtl = false} = bucket.info!.config
-    const {max_payload: payload} = getServerInfo(bucket.api.connection)
+    const {max_msg_size: maxValueSize = -1, allow_msg_ttl: allowsTtl = false} = bucket.info!.config
+    const {max_payload: maxPayload} = getServerInfo(bucket.api.connection)
     this.bucket = bucket
     this.context = context
     this.allowsTtl = allowsTtl
     this.getSecondsLeft = createTtlReader(bucket)
-    this.maxMessageBytes = size > 0 ? Math.min(Number(size), payload) : payload
+    this.maxMessageBytes =
+      maxValueSize > 0 ? Math.min(Number(maxValueSize), maxPayload) : maxPayload
   }
 
   /** Reads what an earlier run or an application has written. */
   readExistingEntries(): Promise<void> {
-    return readEntries(this.bucket, this.context, (entry) => this.remember(entry))
+    return readEntries(this.bucket, this.context, (entry) => this.rememberAsNewest(entry))
   }
 
   /**
-   * Treats the newest entry of a key as the copy of this original, if it has the same content and a
-   * mark may not have fitted. Where a mark fits, an entry without one is from an application.
+   * An earlier run may have had no room for the mark of this original. In that case, the newest
+   * entry of its key counts as its copy if both have the same content.
    */
   readonly recognizeUnmarkedCopy = (original: Entry): void => {
-    const newest = this.newest.get(original.key)
+    const newest = this.newestByKey.get(original.key)
     if (!newest?.digest || newest.digest !== digestOf(original)) return
     const marked = [...this.listRequiredHeaders(original), revisionHeader(0), createMark(original)]
-    if (!this.fits(original, marked, HEADER_VARIATION_BYTES)) newest.original = original.revision
+    if (!this.fits(original, marked, HEADER_VARIATION_BYTES)) {
+      newest.originalRevision = original.revision
+    }
   }
 
   /** The headers that every copy needs: its operation, those of its value, and the TTL left. */
@@ -99,9 +104,12 @@ export class Copier {
   }
 
   /** All headers of a copy: the required ones, with the condition and the mark if they fit. */
-  chooseHeaders(entry: Entry, expected: Integer): {headers: HeaderList; isConditional: boolean} {
+  chooseHeaders(
+    entry: Entry,
+    expectedRevision: Integer,
+  ): {headers: HeaderList; isConditional: boolean} {
     const required = this.listRequiredHeaders(entry)
-    const conditional = [...required, revisionHeader(expected)]
+    const conditional = [...required, revisionHeader(expectedRevision)]
     const marked = [...conditional, createMark(entry)]
     const headers = [marked, conditional].find((one) => this.fits(entry, one))
     return {headers: headers ?? required, isConditional: headers !== undefined}
@@ -124,13 +132,13 @@ export class Copier {
   async copyAll(originals: Bucket, {expired}: Lifetimes): Promise<Integer> {
     const {failed, fail} = deferredRejection()
     const queue: Entry[] = []
-    let lastRead: Integer = 0
-    /** Pending while entries are being copied. */
+    let lastReadRevision: Integer = 0
+    /** The running `drainQueue`, or undefined. Reading pauses while it is set. */
     let draining: Promise<void> | undefined
 
     const message: Receiver['message'] = (frame, delivered) => {
       const entry = entryFromFrame(originals, frame, delivered)!
-      lastRead = entry.revision
+      lastReadRevision = entry.revision
       if (entry.revision <= (expired.get(entry.key) ?? 0) || !this.isWorthCopying(entry)) return
       // The value is only valid during this call.
       queue.push({...entry, value: Buffer.from(entry.value)})
@@ -165,7 +173,7 @@ export class Copier {
     }
 
     this.context.interrupt?.throwIfAborted()
-    return lastRead
+    return lastReadRevision
   }
 
   /** Keeps the order within each key: an entry waits until the one before it is stored. */
@@ -198,12 +206,13 @@ export class Copier {
 
   /** @param refreshesFirst whether to get the newest entry of the key from the server first */
   private async copyOnce(entry: Entry, refreshesFirst: boolean): Promise<void> {
-    const {bucket, newest, publisher} = this
+    const {bucket, newestByKey, publisher} = this
     const {key, revision, value} = entry
     if (refreshesFirst) await this.refreshNewest(entry)
 
-    const current = newest.get(key)
-    const isOlderCopy = current?.original !== undefined && current.original < revision
+    const current = newestByKey.get(key)
+    const isOlderCopy =
+      current?.originalRevision !== undefined && current.originalRevision < revision
     // The key has the entry of an application, or a copy of this original or a later one.
     if (current && !isOlderCopy) return
 
@@ -215,29 +224,29 @@ export class Copier {
     const seq = await new Promise<Integer>((resolve, reject) =>
       publisher.send({subject: bucket.targetSubject(key), headers, data: value, resolve, reject}),
     )
-    newest.set(key, {revision: seq, original: revision})
-    this.stored++
+    newestByKey.set(key, {revision: seq, originalRevision: revision})
+    this.storedCopies++
   }
 
   private async refreshNewest(original: Entry): Promise<void> {
     const {key} = original
     const found = await newestEntry(this.bucket, key)
     if (!found) {
-      this.newest.delete(key)
-    } else if (found.revision !== this.newest.get(key)?.revision) {
-      this.remember(found)
+      this.newestByKey.delete(key)
+    } else if (found.revision !== this.newestByKey.get(key)?.revision) {
+      this.rememberAsNewest(found)
       this.recognizeUnmarkedCopy(original)
     }
   }
 
-  private remember(entry: Entry): void {
-    const original = readMark(entry)
-    const digest = original === undefined ? digestOf(entry) : undefined
-    this.newest.set(entry.key, {revision: entry.revision, original, digest})
+  private rememberAsNewest(entry: Entry): void {
+    const originalRevision = readMark(entry)
+    const digest = originalRevision === undefined ? digestOf(entry) : undefined
+    this.newestByKey.set(entry.key, {revision: entry.revision, originalRevision, digest})
   }
 
-  private fits({value}: Entry, headers: HeaderList, spare = 0): boolean {
-    return value.length + (encodeHeaders(headers)?.length ?? 0) + spare <= this.maxMessageBytes
+  private fits({value}: Entry, headers: HeaderList, spareBytes = 0): boolean {
+    return value.length + (encodeHeaders(headers)?.length ?? 0) + spareBytes <= this.maxMessageBytes
   }
 }
 

@@ -26,8 +26,8 @@ import type {Entry} from '../entry.ts'
 import {Copier} from './copier.ts'
 import {type Lifetimes, readLifetimes} from './originals.ts'
 
-/** What a stream counts for each message at least, beside its subject, headers and body. */
-const OVERHEAD = {memory: 16, file: 30}
+/** A stream counts at least this much for each message, beside its subject, headers and body. */
+const OVERHEAD_BYTES = {memory: 16, file: 30}
 
 const BUCKET_PREFIX = /^\$KV\.[\w-]+\.$/
 
@@ -55,7 +55,7 @@ export async function prepareRenaming(
   if (detached.prefix === originals.prefix) return undefined
 
   const copier = new Copier(detached, context)
-  const overhead = OVERHEAD[config.storage === 'memory' ? 'memory' : 'file']
+  const overhead = OVERHEAD_BYTES[config.storage === 'memory' ? 'memory' : 'file']
   const copyBytesByKey = new Map<string, number>()
   const lifetimes = await readLifetimes(originals, context, (entry) => {
     if (!copier.isWorthCopying(entry)) return
@@ -84,22 +84,27 @@ function checkValueSize(
   })
 }
 
-function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes: Iterable<number>) {
+function checkRoom(
+  name: string,
+  before: StreamInfo,
+  after: StreamConfig,
+  copySizes: Iterable<number>,
+) {
   // Another history or TTL can remove originals, and it is unknown how much room that releases.
   const keepsOriginals =
     after.max_msgs_per_subject === before.config.max_msgs_per_subject &&
     after.max_age === before.config.max_age
   const limit = Number(after.max_bytes ?? -1)
-  let copied = 0
-  for (const size of sizes) copied += size
-  const needed = Number(before.state.bytes) + copied
-  if (limit <= 0 || needed <= limit || !keepsOriginals) return
+  let copiedBytes = 0
+  for (const size of copySizes) copiedBytes += size
+  const neededBytes = Number(before.state.bytes) + copiedBytes
+  if (limit <= 0 || neededBytes <= limit || !keepsOriginals) return
 
-  const limitWithReserve = `${Math.ceil((1.1 * needed) / 1024)}KiB`
+  const limitWithReserve = `${Math.ceil((1.1 * neededBytes) / 1024)}KiB`
   throw new CliError(
-    `${name} is still a mirror: copying its keys to its own subjects needs ${bytes(needed)}, but its limit is ${bytes(limit)}`,
+    `${name} is still a mirror: copying its keys to its own subjects needs ${bytes(neededBytes)}, but its limit is ${bytes(limit)}`,
     {
-      hint: `add --max-bucket-size ${limitWithReserve}; the copies keep their headers, and will use ${bytes(copied)}`,
+      hint: `add --max-bucket-size ${limitWithReserve}; the copies keep their headers, and will use ${bytes(copiedBytes)}`,
     },
   )
 }
@@ -108,17 +113,17 @@ function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes:
  * Renames the keys of a former mirror whose metadata has the old prefix. It can be stopped at any
  * step, and run again.
  *
- * @param announced what `prepareRenaming` has found; undefined when continuing an earlier run
+ * @param lifetimesBeforeEdit from `prepareRenaming`; undefined when continuing an earlier run
  * @returns the numbers of stored entries and of removed messages
  */
 export async function renameKeys(
   api: JetStreamApi,
   name: string,
   context: ReadContext & {interrupt: AbortSignal},
-  announced?: Lifetimes,
+  lifetimesBeforeEdit?: Lifetimes,
 ): Promise<{stored: number; removed: Integer}> {
   try {
-    const renaming = copyAndPurge(api, name, context, announced)
+    const renaming = copyAndPurge(api, name, context, lifetimesBeforeEdit)
     // Waits without a limit, but after a signal only for STOP_MS: a server that does not answer
     // must not keep the user from seeing the hint.
     await untilAborted(renaming, context.interrupt)
@@ -127,11 +132,12 @@ export async function renameKeys(
     return result
   } catch (error) {
     const {message, exitCode} = describeError(error)
-    const again = shellLine`nats kv edit ${name} --no-mirror`
-    const isFull = hasErrorCode(error, ErrorCode.StreamStoreFailed) && message.includes('bytes')
+    const command = shellLine`nats kv edit ${name} --no-mirror`
+    const isBucketFull =
+      hasErrorCode(error, ErrorCode.StreamStoreFailed) && message.includes('bytes')
     throw new CliError(`${name} has stopped mirroring, but may still lack keys: ${message}`, {
       exitCode,
-      hint: `to copy the rest, run: ${again}${isFull ? ' --max-bucket-size SIZE' : ''}`,
+      hint: `to copy the rest, run: ${command}${isBucketFull ? ' --max-bucket-size SIZE' : ''}`,
       cause: error,
     })
   }
@@ -141,9 +147,9 @@ async function copyAndPurge(
   api: JetStreamApi,
   name: string,
   context: ReadContext,
-  announced?: Lifetimes,
+  lifetimesBeforeEdit?: Lifetimes,
 ) {
-  // Only now is the last sequence of the originals final.
+  // Mirroring has stopped, so this information has the last sequence of the originals.
   const info = await bucketInfo(api, KV, name)
   const detached = Bucket.of(api, info)
   const oldPrefix = info.config.metadata?.[OLD_PREFIX_KEY]
@@ -157,15 +163,15 @@ async function copyAndPurge(
   await copier.readExistingEntries()
   const lifetimes = await readLifetimes(originals, context, copier.recognizeUnmarkedCopy)
   // If this edit has enabled TTLs (--marker-ttl), the server has removed the expired entries by
-  // now, and only the first reading has seen them. The older values of their keys are still stored,
+  // now, and only `prepareRenaming` has seen them. The older values of their keys are still stored,
   // and must not be copied.
-  lifetimes.expired = new Map([...(announced?.expired ?? []), ...lifetimes.expired])
+  lifetimes.expired = new Map([...(lifetimesBeforeEdit?.expired ?? []), ...lifetimes.expired])
 
   // The user is not asked, because only expired and copied entries are purged.
   const announcement = Announcement.forOwnData(detached.stream)
   let removed: Integer = 0
   if (lifetimes.needsTtl && !copier.allowsTtl) {
-    if (!announced?.needsTtl) context.reporter.warn(describeTtlChange(name))
+    if (!lifetimesBeforeEdit?.needsTtl) context.reporter.warn(describeTtlChange(name))
     // Once TTLs are enabled, the server removes the expired entries. A second run would then copy
     // the older values of their keys, so those are purged first.
     const requests = [...lifetimes.expired].map(([key, revision]) => ({
@@ -177,20 +183,28 @@ async function copyAndPurge(
     copier.allowsTtl = true
   }
 
-  const lastRead = await copier.copyAll(originals, lifetimes)
-  await checkAllRead(originals, lastRead)
-  const purged = await purgeStream(api, detached.stream, {filter: `${oldPrefix}>`}, announcement)
+  const lastReadRevision = await copier.copyAll(originals, lifetimes)
+  await checkAllRead(originals, lastReadRevision)
+  const removedOriginals = await purgeStream(
+    api,
+    detached.stream,
+    {filter: `${oldPrefix}>`},
+    announcement,
+  )
   await updateConfig(detached, (config) => {
     const {[OLD_PREFIX_KEY]: _, ...metadata} = config.metadata ?? {}
     return {...config, metadata}
   })
-  return {stored: copier.stored, removed: plus(removed, purged)}
+  return {stored: copier.storedCopies, removed: plus(removed, removedOriginals)}
 }
 
 /** The originals may have come from a replica that is behind, so this asks the leader. */
-async function checkAllRead({api, stream, prefix}: Bucket, lastRead: Integer): Promise<void> {
+async function checkAllRead(
+  {api, stream, prefix}: Bucket,
+  lastReadRevision: Integer,
+): Promise<void> {
   const last = await api.safetyCheck((api) => getMessage(api, stream, {last_by_subj: `${prefix}>`}))
-  if (last && last.seq > lastRead) {
+  if (last && last.seq > lastReadRevision) {
     throw new CliError('a replica was catching up', {exitCode: ExitCode.Partial})
   }
 }
