@@ -1,3 +1,6 @@
+// A bucket has one message of metadata for each object, which stays when the object is deleted. The
+// data of an object are its chunks, on a subject of their own. This file lists and watches the
+// metadata, and finds orphans: chunks that belong to no object.
 import {CliError, ExitCode, PERMISSION_HINT} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
@@ -44,18 +47,18 @@ export async function readContents(
   bucket: string,
   reporter: Reporter,
 ): Promise<Contents> {
-  const found = new Map<string, StoredMetaOrBroken>()
+  const newestBySubject = new Map<string, StoredMetaOrBroken>()
   const message: Receiver['message'] = (frame, delivered) => {
-    const stored = readStored(bucket, frame, delivered)
+    const stored = parseMetaMessage(bucket, frame, delivered)
     // A subject can arrive again. Deleting it first moves it to the end of the map.
-    found.delete(stored.subject)
-    found.set(stored.subject, stored)
+    newestBySubject.delete(stored.subject)
+    newestBySubject.set(stored.subject, stored)
   }
 
   const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
-  const isKnown = (subject: string) => found.has(subject)
+  const isKnown = (subject: string) => newestBySubject.has(subject)
   await withBucketNotFound(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {reporter}))
-  const all = [...found.values()]
+  const all = [...newestBySubject.values()]
   const readable = all.filter(isReadable)
 
   return {
@@ -66,13 +69,13 @@ export async function readContents(
 }
 
 /**
- * For a list that decides what is deleted: the leader must be asked, even with --minimal-requests.
- * That flag is stored in `Permissions`, so a new instance turns it off.
+ * A list that decides what is deleted must come from the leader, even with --minimal-requests. That
+ * flag is stored in `Permissions`, so a new instance turns it off.
  */
 export const withoutMinimalRequests = (api: JetStreamApi): JetStreamApi =>
   api.isMinimal ? api.with({permissions: new Permissions()}) : api
 
-function readStored(
+function parseMetaMessage(
   bucket: string,
   {subject, body}: Frame,
   {sequence, time}: Delivered,
@@ -126,18 +129,25 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
   // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile
   // would seem to have no object.
   const filter = chunkSubject(bucket, '*')
-  const list = await withBucketNotFound(OBJECT, bucket, requestSubjectsIfSmall(api, stream, filter))
-  const now = serverClock(list.info)
+  const chunkList = await withBucketNotFound(
+    OBJECT,
+    bucket,
+    requestSubjectsIfSmall(api, stream, filter),
+  )
+  const now = serverClock(chunkList.info)
 
   const contents = await readContents(api, bucket, reporter)
   if (contents.broken.length > 0) return {contents, orphans: [], now}
-  // `list.subjects` is missing if the list may be too large for a response. The subjects must then
+  // `subjects` is missing if the list may be too large for a response. The subjects must then
   // be collected from message headers, unless the totals already rule out orphans.
-  if (!list.subjects && accountsForAllMessages(contents, list)) return {contents, orphans: [], now}
+  if (!chunkList.subjects && accountsForAllMessages(contents, chunkList)) {
+    return {contents, orphans: [], now}
+  }
 
-  // This reads only up to the last sequence in `list.info`, so it finds no newer upload either.
+  // This reads only up to the last sequence in `chunkList.info`, so it finds no newer upload.
   const subjects =
-    list.subjects ?? (await countSubjectsInHeaders(api, list.info, filter, {lastPerSubject: true}))
+    chunkList.subjects ??
+    (await countSubjectsInHeaders(api, chunkList.info, filter, {lastPerSubject: true}))
   if (!subjects) {
     throw new CliError(`not permitted to read the chunks of bucket ${bucket}`, {
       exitCode: ExitCode.Auth,
@@ -145,9 +155,9 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
     })
   }
 
-  const owned = new Set(contents.live.map(({meta}) => chunkSubject(bucket, meta.nuid)))
+  const subjectsOfObjects = new Set(contents.live.map(({meta}) => chunkSubject(bucket, meta.nuid)))
   const orphans: Orphan[] = []
-  for (const {name: subject} of subjects.filter(({name}) => !owned.has(name))) {
+  for (const {name: subject} of subjects.filter(({name}) => !subjectsOfObjects.has(name))) {
     const orphan: Orphan = {subject, chunks: 0, size: 0, newest: ''}
     const message: Receiver['message'] = (frame, {time}) => {
       orphan.chunks++
@@ -183,13 +193,13 @@ function accountsForAllMessages({live, deleted}: Contents, {info, total}: Subjec
 export async function removeOrphans(
   api: JetStreamApi,
   bucket: string,
-  found: Orphan[],
+  foundEarlier: Orphan[],
   announcement: Announcement,
   reporter: Reporter,
 ): Promise<Orphan[]> {
   const {orphans} = await findOrphanedChunks(withoutMinimalRequests(api), bucket, reporter)
   const unchanged = orphans.filter(({subject, newest}) =>
-    found.some((before) => before.subject === subject && before.newest === newest),
+    foundEarlier.some((before) => before.subject === subject && before.newest === newest),
   )
   for (const {subject} of unchanged) await removeChunks(api, bucket, subject, announcement)
   return unchanged
@@ -222,7 +232,7 @@ export async function watchObjects(
   }
   await writeMessages(
     output,
-    (frame, delivered) => show(readStored(bucket, frame, delivered)),
+    (frame, delivered) => show(parseMetaMessage(bucket, frame, delivered)),
     (receiver) => readSlice(api, slice, receiver, context),
     {follow: true},
   )

@@ -1,6 +1,6 @@
 // A download is written to a temporary file, which replaces the target once it is verified.
-// Normally that file is a draft, and is removed after a failure. With --continue it is a part, and
-// is kept for the next download. Pipes and devices cannot be replaced, and are written directly.
+// Normally that file is removed after a failure. With --continue it is a `PartFile`, which is kept
+// for the next download. Pipes and devices cannot be replaced, and are written directly.
 import {createHash} from 'node:crypto'
 import {constants, rmSync, type Stats, writeSync} from 'node:fs'
 import {type FileHandle, open, realpath, utimes} from 'node:fs/promises'
@@ -30,15 +30,13 @@ import {
 } from './read.ts'
 
 /** Maximum number of downloads if the object is replaced during each one. */
-const ATTEMPTS = 3
+const MAX_ATTEMPTS = 3
 const {O_CREAT, O_RDWR} = constants
 const READ_BYTES = 1024 * 1024
 
 type GetOptions = {
   ignoreDigest?: boolean
-  /**
-   * Resume an interrupted download, and keep the partial file if this download is interrupted, too.
-   */
+  /** --continue: resumes an interrupted download, and keeps the part file after an interruption. */
   resume?: boolean
 }
 
@@ -54,22 +52,24 @@ export type DownloadTarget = {path: string; stats: Stats | undefined}
  *   exist
  */
 export function findTarget(name: string, output: string | undefined): DownloadTarget {
-  const base = output ?? posix.basename(name)
+  const fileName = output ?? posix.basename(name)
   if (output === undefined) {
-    const fault = nameFault(base)
-    if (['', '.', '..', '/'].includes(base) || base.includes('\0') || fault) {
+    const fault = nameFault(fileName)
+    if (['', '.', '..', '/'].includes(fileName) || fileName.includes('\0') || fault) {
       throw new UsageError(
-        `${quote(base)} is not a valid file name${fault ? `: it ${fault}` : ''}`,
+        `${quote(fileName)} is not a valid file name${fault ? `: it ${fault}` : ''}`,
         'choose a file name with --output',
       )
     }
   }
 
-  if (base.includes('\0')) throw new UsageError(`--output: ${quote(base)} is not a valid file name`)
-  const device = findNullDevice(base)
+  if (fileName.includes('\0')) {
+    throw new UsageError(`--output: ${quote(fileName)} is not a valid file name`)
+  }
+  const device = findNullDevice(fileName)
   if (device) return {path: device, stats: undefined}
 
-  const path = resolve(base)
+  const path = resolve(fileName)
   const stats = statIfExists(path)
   if (stats?.isDirectory()) {
     throw new UsageError(`${path} is a folder`, 'name the file with --output')
@@ -90,7 +90,7 @@ export function findTarget(name: string, output: string | undefined): DownloadTa
  */
 export async function getFile(
   api: JetStreamApi,
-  found: StoredMeta,
+  initial: StoredMeta,
   target: DownloadTarget,
   options: GetOptions,
   hooks: ReadHooks,
@@ -98,13 +98,13 @@ export async function getFile(
   const {path, stats} = target
   const {ignoreDigest} = options
   // A target without `stats` is a new file, unless it is the null device of Windows.
-  const isReplaceable = stats ? stats.isFile() : path !== findNullDevice('NUL')
-  let stored = found
+  const isRegularFile = stats ? stats.isFile() : path !== findNullDevice('NUL')
+  let stored = initial
 
   for (let attempt = 1; ; attempt++) {
     try {
-      if (isReplaceable) {
-        await download(api, stored, target, options, hooks)
+      if (isRegularFile) {
+        await downloadViaTemporaryFile(api, stored, target, options, hooks)
       } else {
         const file = await open(path, 'w')
         const read = (sink: ChunkSink) => readObject(api, stored, sink, {ignoreDigest}, hooks)
@@ -112,7 +112,7 @@ export async function getFile(
       }
       return stored
     } catch (error) {
-      if (!(error instanceof ReplacedError) || attempt === ATTEMPTS || !isReplaceable) {
+      if (!(error instanceof ReplacedError) || attempt === MAX_ATTEMPTS || !isRegularFile) {
         throw toWriteError(path, error)
       }
       hooks.reporter.inform(`Starting over: ${error.message}`)
@@ -121,11 +121,7 @@ export async function getFile(
   }
 }
 
-/**
- * Writes to a temporary file, or to the part of an interrupted download, which replaces the file
- * when it is complete.
- */
-async function download(
+async function downloadViaTemporaryFile(
   api: JetStreamApi,
   stored: StoredMeta,
   target: DownloadTarget,
@@ -145,19 +141,19 @@ async function download(
   if (resume && !isFolderWritable) {
     hooks.reporter.inform(`--continue has no effect: ${dirname(path)} is read-only`)
   }
-  const part =
+  const partFile =
     resume && isFolderWritable && meta.nuid
       ? new PartFile(path, meta.nuid, hooks.reporter)
       : undefined
-  const temporaryPath = part?.path ?? draft.path
+  const temporaryPath = partFile?.path ?? draft.path
 
   // A signal can end the program without running `catch`.
-  const onExit = () => (part ? part.release() : rmSync(temporaryPath, {force: true}))
+  const onExit = () => (partFile ? partFile.release() : rmSync(temporaryPath, {force: true}))
   process.once('exit', onExit)
   try {
-    const file = await open(temporaryPath, part ? O_RDWR | O_CREAT : 'wx', draft.mode)
+    const file = await open(temporaryPath, partFile ? O_RDWR | O_CREAT : 'wx', draft.mode)
     try {
-      const resumed = part && (await resumePart(api, stored, file, hooks))
+      const resumed = partFile && (await resumePart(api, stored, file, hooks))
       let position = resumed?.progress.size ?? 0
       // Writing in another thread would need a copy, which takes longer.
       const write = (chunk: Uint8Array) => {
@@ -169,25 +165,25 @@ async function download(
         }
       }
       await readObject(api, stored, {write}, {resumed, ignoreDigest}, hooks)
-      if (part) await file.truncate(position)
+      if (partFile) await file.truncate(position)
     } finally {
       await file.close()
     }
 
-    // A later download takes over the part of a running one by renaming it.
-    if (part && !statIfExists(temporaryPath)) {
+    // A later download takes over the part file of a running one by renaming it.
+    if (partFile && !statIfExists(temporaryPath)) {
       throw new CliError(`another download is now writing to ${path}`, {
         exitCode: ExitCode.Conflict,
       })
     }
     await restoreTime(temporaryPath, meta)
     replaceWithDraft(temporaryPath, path)
-    part?.removeAll()
+    partFile?.removeAll()
   } catch (error) {
     const isContentUseless = [CorruptError, ReplacedError, DeletedError].some(
       (type) => error instanceof type,
     )
-    const kept = isContentUseless ? undefined : part?.release()
+    const kept = isContentUseless ? undefined : partFile?.release()
     if (kept) {
       hooks.reporter.inform(`Kept ${bytes(kept.size)} in ${kept.path}: use --continue to resume`)
     } else {

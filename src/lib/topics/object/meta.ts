@@ -39,8 +39,8 @@ export type ObjectMeta = Json & {
 export const MODIFIED = '_nats.mtime'
 
 /**
- * Metadata with the subject, sequence and time (RFC 3339) of its message. Clients store it on
- * different subjects.
+ * Metadata with the subject, sequence (`revision`) and time (RFC 3339) of its message. The subject
+ * cannot be derived from the name, because clients encode names differently.
  */
 export type StoredMeta = {
   subject: string
@@ -75,16 +75,16 @@ export const chunkSubject = (bucket: string, nuid: string): string => `$O.${buck
 
 const isText = (value: unknown) => typeof value === 'string'
 const isCount = (value: unknown) => isInteger(value) && value >= 0
-const isMissing = (value: unknown) => value === undefined || value === null
+const isNullish = (value: unknown) => value === undefined || value === null
 const isLink = (link: unknown) =>
-  isObject(link) && isText(link.bucket) && (isMissing(link.name) || isText(link.name))
+  isObject(link) && isText(link.bucket) && (isNullish(link.name) || isText(link.name))
 
-/** The fields that say what the content of an object is. They are checked after CONVERSIONS. */
-const CHECKS: {[field: string]: (value: unknown) => boolean} = {
+/** An object cannot be read if one of these fields is invalid after the conversions. */
+const CHECKS_BY_FIELD: {[field: string]: (value: unknown) => boolean} = {
   nuid: isText,
   size: isCount,
   chunks: isCount,
-  options: (options) => isObject(options) && (isMissing(options.link) || isLink(options.link)),
+  options: (options) => isObject(options) && (isNullish(options.link) || isLink(options.link)),
   deleted: (deleted) => typeof deleted === 'boolean',
 }
 
@@ -95,8 +95,8 @@ const convertMap = (map: unknown, convert: (value: unknown) => unknown) =>
     ? toObject(listNonNull(map).map(([key, value]) => [key, convert(value)]))
     : undefined
 
-/** Some clients store these fields as they are given, such as a header without a list in Python. */
-const CONVERSIONS: {[field: string]: (value: unknown) => unknown} = {
+/** Some clients store other types in these fields: Python can store a header without a list. */
+const CONVERSIONS_BY_FIELD: {[field: string]: (value: unknown) => unknown} = {
   description: toText,
   digest: toText,
   headers: (headers) => convertMap(headers, (values) => [values].flat().map(toText)),
@@ -118,11 +118,11 @@ export function readMeta(body: Uint8Array, bucket: string): ObjectMeta | undefin
   const defaults = Object.entries({bucket, nuid: '', size: 0, chunks: 0})
   const meta = toObject([...defaults, ...listNonNull(value)])
   meta.bucket = bucket
-  for (const [field, convert] of Object.entries(CONVERSIONS)) {
+  for (const [field, convert] of Object.entries(CONVERSIONS_BY_FIELD)) {
     if (meta[field] !== undefined) meta[field] = convert(meta[field])
   }
 
-  const isValid = Object.entries(CHECKS).every(
+  const isValid = Object.entries(CHECKS_BY_FIELD).every(
     ([field, test]) => meta[field] === undefined || test(meta[field]),
   )
   return isValid ? (meta as ObjectMeta) : undefined
@@ -135,7 +135,8 @@ export const isNameInUse = (stored: StoredMetaOrBroken | undefined) =>
 /**
  * The newest metadata of a name, whichever client has encoded it; undefined if there is none.
  *
- * @param mayBeNew tries all encodings at once, which saves a round trip if the usual one is missing
+ * @param mayBeNew set it if the name is probably not in use. All encodings are then tried at once,
+ *   and not only after the usual one is found missing.
  * @throws NotFoundError (3) for a missing bucket
  */
 export async function findStored(
@@ -145,26 +146,26 @@ export async function findStored(
   {mayBeNew = false} = {},
 ): Promise<StoredMetaOrBroken | undefined> {
   const findOthers = () => findOnOtherSubjects(api, bucket, name)
-  const [usual, othersInAdvance] = await allInOrder([
+  const [onUsualSubject, othersInAdvance] = await allInOrder([
     getMetaBySubject(api, bucket, metaSubject(bucket, name)),
     mayBeNew ? findOthers() : undefined,
   ])
-  if (isNameInUse(usual)) return usual
+  if (isNameInUse(onUsualSubject)) return onUsualSubject
 
-  const others = othersInAdvance ?? (await findOthers())
+  const onOtherSubjects = othersInAdvance ?? (await findOthers())
   // In this order: an object on another subject, a delete marker on the usual one, another marker.
-  return others.find(isNameInUse) ?? usual ?? others[0]
+  return onOtherSubjects.find(isNameInUse) ?? onUsualSubject ?? onOtherSubjects[0]
 }
 
 /** Looks for the name without padding, in standard base64, with underscores, and in Latin-1. */
 async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: string) {
-  const usual = metaSubject(bucket, name)
+  const usualSubject = metaSubject(bucket, name)
   const subjects = new Set([
-    usual.replace(/=+$/, ''),
+    usualSubject.replace(/=+$/, ''),
     `$O.${bucket}.M.${Buffer.from(name).toString('base64')}`,
     metaSubject(bucket, name.replaceAll(/[. ]/g, '_')),
   ])
-  subjects.delete(usual)
+  subjects.delete(usualSubject)
 
   // A user may be permitted to get only some objects, so ask first whether the subject exists.
   const lookups = [...subjects].map(async (subject) => {

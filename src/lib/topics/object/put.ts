@@ -27,26 +27,23 @@ import {ChunkSender, OutOfOrderError, type Sent} from './send.ts'
 import type {UploadSource} from './source.ts'
 
 /** The default of all clients. */
-const CHUNK_BYTES = 128 * 1024
+const DEFAULT_CHUNK_BYTES = 128 * 1024
 /** Maximum number of attempts if chunks are lost. */
-const ATTEMPTS = 3
-/**
- * After an upload that took longer than this (ms), its chunks are counted, because the first ones
- * may have been removed.
- */
-const LONG_MS = 1000
+const MAX_ATTEMPTS = 3
+/** During an upload that takes longer than this, its first chunks may have been removed. */
+const RECOUNT_CHUNKS_AFTER_MS = 1000
 /**
  * After an interruption, how long to wait for acknowledgements, and again for the removal of the
  * chunks.
  */
-const INTERRUPTED_MS = 350
-/** Lets the removal report its own timeout first. */
-const LATE_MS = 100
+const INTERRUPTED_TIMEOUT_MS = 350
+/** The wait for a removal is this much longer than its timeout, so that its error is reported. */
+const TIMEOUT_MARGIN_MS = 100
 
 type NewObject = Pick<ObjectMeta, 'bucket' | 'name' | 'description' | 'headers' | 'metadata'> & {
   /** In bytes; undefined or 0 for the default. */
   chunkSize?: number
-  /** What is stored under the name. It is replaced only if it has not changed. */
+  /** The metadata of the name before the upload. It is replaced only if it has not changed. */
   before?: Pick<StoredMetaOrBroken, 'subject' | 'revision' | 'meta'>
 }
 
@@ -61,19 +58,24 @@ type PutHooks = {
 
 /** @throws UsageError for chunks that are larger than the server accepts */
 export function resolveChunkSize(api: JetStreamApi, chunkSize: number | undefined): number {
-  const limit = getServerInfo(api.connection).max_payload
-  if (!chunkSize) return Math.min(CHUNK_BYTES, limit)
-  if (chunkSize <= limit) return chunkSize
+  const maxPayload = getServerInfo(api.connection).max_payload
+  if (!chunkSize) return Math.min(DEFAULT_CHUNK_BYTES, maxPayload)
+  if (chunkSize <= maxPayload) return chunkSize
   throw new UsageError(
     `--chunk-size: ${formatNumber(chunkSize)} bytes exceeds the maximum payload of the server`,
-    `use at most ${formatNumber(limit)} bytes (${bytes(limit)})`,
+    `use at most ${formatNumber(maxPayload)} bytes (${bytes(maxPayload)})`,
   )
 }
 
 /**
  * Errors after which the chunks must be sent again from the beginning, because their order matters.
  */
-const LOST_CHUNKS = [UnknownOutcomeError, SupersededError, OutOfOrderError, ChunksRemovedError]
+const LOST_CHUNK_ERRORS = [
+  UnknownOutcomeError,
+  SupersededError,
+  OutOfOrderError,
+  ChunksRemovedError,
+]
 
 /**
  * Stores an object (ADR-20): first its chunks on a new subject, then its metadata. Only then the
@@ -91,21 +93,21 @@ export async function putObject(
 ) {
   const chunkSize = resolveChunkSize(api, object.chunkSize)
   /** Subjects of failed attempts whose chunks could not be removed yet. */
-  const leftovers = new Set<string>()
+  const leftoverSubjects = new Set<string>()
 
   for (let attempt = 1; ; attempt++) {
     try {
-      const stored = await putOnce(api, source, {...object, chunkSize}, hooks, leftovers)
+      const stored = await putOnce(api, source, {...object, chunkSize}, hooks, leftoverSubjects)
       warnOfEmptyPipe(source, stored.meta, hooks.reporter)
-      for (const subject of leftovers) {
+      for (const subject of leftoverSubjects) {
         await removeChunks(api, object.bucket, subject, hooks.announcement)
       }
       return stored
     } catch (error) {
       hooks.signal.throwIfAborted()
-      const isLost = LOST_CHUNKS.some((type) => error instanceof type)
-      if (isLost && error instanceof CliError) error.hint = 'put the object again'
-      if (!isLost || !source.isRepeatable || attempt === ATTEMPTS) throw error
+      const hasLostChunks = LOST_CHUNK_ERRORS.some((type) => error instanceof type)
+      if (hasLostChunks && error instanceof CliError) error.hint = 'put the object again'
+      if (!hasLostChunks || !source.isRepeatable || attempt === MAX_ATTEMPTS) throw error
       hooks.reporter.inform(`Starting over with ${source.what}: ${(error as Error).message}`)
     }
   }
@@ -119,13 +121,13 @@ function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, reporter: Repor
   )
 }
 
-/** @param leftovers gets the subject of this attempt if it fails, and its chunks cannot be removed */
+/** @param leftoverSubjects gets the subject of a failed attempt whose chunks cannot be removed */
 async function putOnce(
   api: JetStreamApi,
   source: UploadSource,
   object: NewObject & {chunkSize: number},
   hooks: PutHooks,
-  leftovers: Set<string>,
+  leftoverSubjects: Set<string>,
 ): Promise<StoredMeta> {
   const {bucket, before, chunkSize} = object
   const {announcement, signal, progress = () => {}} = hooks
@@ -137,14 +139,16 @@ async function putOnce(
   try {
     const started = performance.now()
     const sent = await sender.send(source)
-    if (performance.now() - started > LONG_MS) await checkChunks(api, bucket, subject, sent.chunks)
+    if (performance.now() - started > RECOUNT_CHUNKS_AFTER_MS) {
+      await checkChunks(api, bucket, subject, sent.chunks)
+    }
     stored = await commit(api, buildMeta(object, nuid, sent, source.modified), before)
   } catch (error) {
     // If the metadata may be stored, it needs its chunks.
     if (error instanceof UnknownCommitError || !sender.mayHaveStored()) throw error
 
     const outcome = await removeFailedUpload(api, sender, {bucket, subject}, hooks)
-    if (outcome === 'retry later') leftovers.add(subject)
+    if (outcome === 'retry later') leftoverSubjects.add(subject)
     throw error
   } finally {
     sender.close()
@@ -164,13 +168,15 @@ async function removeFailedUpload(
   {bucket, subject}: {bucket: string; subject: string},
   {announcement, signal, reporter}: PutHooks,
 ): Promise<'done' | 'retry later'> {
-  const limit = signal.aborted ? INTERRUPTED_MS : api.timeout
-  const isSettled = await sender.settle(limit)
+  const timeoutMs = signal.aborted ? INTERRUPTED_TIMEOUT_MS : api.timeout
+  const areAllAnswered = await sender.settle(timeoutMs)
   try {
-    const removed = removeChunks(api, bucket, subject, announcement, limit).then(() => true)
+    const removal = removeChunks(api, bucket, subject, announcement, timeoutMs).then(() => true)
     // On a slow link, the request waits behind the chunks for longer than a signal allows.
-    const isRemoved = await (signal.aborted ? waitAtMost(limit + LATE_MS, removed) : removed)
-    if (!isSettled || !isRemoved) {
+    const isRemoved = await (signal.aborted
+      ? waitAtMost(timeoutMs + TIMEOUT_MARGIN_MS, removal)
+      : removal)
+    if (!areAllAnswered || !isRemoved) {
       const hint = suggestRemoval(bucket, subject)
       reporter.inform(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
     }
@@ -199,9 +205,9 @@ async function removeReplaced(
 
   if (!subject) return
   try {
-    const limit = Math.max(api.timeout, ELECTION_MS)
-    const removed = removeChunks(api, bucket, subject, announcement, limit)
-    await explainIfLate(api.connection, 'the replaced object is not removed yet', removed)
+    const timeoutMs = Math.max(api.timeout, ELECTION_MS)
+    const removal = removeChunks(api, bucket, subject, announcement, timeoutMs)
+    await explainIfLate(api.connection, 'the replaced object is not removed yet', removal)
   } catch (error) {
     const {message, hint} = error as CliError
     throw new CliError(

@@ -1,3 +1,5 @@
+// The data of an object are its chunks: messages on one subject. Its metadata has their number,
+// total size and digest. A `Receiver` gets each chunk in `message`, which returns true to stop.
 import {createHash, type Hash} from 'node:crypto'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
@@ -20,7 +22,7 @@ export interface ChunkSink {
   readonly busy?: Promise<void> | undefined
 }
 
-/** The part of an object that was read, up to the end of a chunk. */
+/** The bytes and chunks that were read from the start of an object, and the last one's sequence. */
 export type ReadProgress = {size: number; chunks: number; sequence: Integer}
 export type Resumed = {progress: ReadProgress; hash: Hash}
 
@@ -60,8 +62,8 @@ export async function readObject(
 ): Promise<void> {
   const {meta} = stored
   const hash = resumed?.hash ?? createHash('sha256')
-  const start = resumed?.progress ?? {size: 0, chunks: 0, sequence: 0}
-  let {size, chunks} = start
+  const alreadyRead = resumed?.progress ?? {size: 0, chunks: 0, sequence: 0}
+  let {size, chunks} = alreadyRead
   const receiver: Receiver = {
     message: ({body}) => {
       hash.update(body)
@@ -78,13 +80,13 @@ export async function readObject(
     },
   }
   if (chunks < meta.chunks) {
-    await readChunks(api, stored, start.sequence, receiver, {signal, reporter})
+    await readChunks(api, stored, alreadyRead.sequence, receiver, {signal, reporter})
   }
   signal.throwIfAborted()
 
-  const problem =
-    sizeProblem(meta, size, chunks) ?? (ignoreDigest ? undefined : digestProblem(meta, hash))
-  if (!problem) return
+  const corruption =
+    findSizeError(meta, size, chunks) ?? (ignoreDigest ? undefined : findDigestError(meta, hash))
+  if (!corruption) return
 
   // Chunks are also missing if somebody has deleted or replaced the object meanwhile.
   const current = await findStored(api, meta.bucket, meta.name)
@@ -95,24 +97,23 @@ export async function readObject(
   if (current.meta && current.meta.nuid !== meta.nuid) {
     throw new ReplacedError(describe('replaced'), options)
   }
-  throw problem
+  throw corruption
 }
 
 /**
- * Finds the last complete chunk in the first `size` bytes of an object. Only the sizes of chunks
- * are read.
+ * Finds the last complete chunk in the first `availableBytes` of an object. Only the sizes of
+ * chunks are read.
  */
 export async function findResumePoint(
   api: JetStreamApi,
   stored: StoredMeta,
-  size: number,
+  availableBytes: number,
   hooks: ReadHooks,
 ) {
   const complete: ReadProgress = {size: 0, chunks: 0, sequence: 0}
-  /** Returns true to stop reading. */
   const message: Receiver['message'] = (frame, {sequence}) => {
     const chunkSize = omittedSize(decodeHeaders(frame.headers))
-    if (chunkSize === undefined || complete.size + chunkSize > size) return true
+    if (chunkSize === undefined || complete.size + chunkSize > availableBytes) return true
     complete.size += chunkSize
     complete.chunks++
     complete.sequence = sequence
@@ -124,11 +125,11 @@ export async function findResumePoint(
   return complete
 }
 
-/** @param after the sequence of the last chunk that is not needed; 0 to read all */
+/** @param afterSequence 0 to read all chunks */
 async function readChunks(
   api: JetStreamApi,
   {meta, revision, state}: StoredMeta,
-  after: Integer,
+  afterSequence: Integer,
   receiver: Receiver,
   {signal, reporter}: ReadHooks,
   {headersOnly = false} = {},
@@ -137,15 +138,15 @@ async function readChunks(
   if (!subject) return
 
   const stream = toStreamName(OBJECT, meta.bucket)
-  // The metadata is stored after the last chunk.
-  const range = {start: {sequence: plus(after, 1)}, end: revision, state}
+  // `revision` is the sequence of the metadata, which is stored after the last chunk.
+  const range = {start: {sequence: plus(afterSequence, 1)}, end: revision, state}
   await readSlice(api, {stream, subjects: [subject], ...range, headersOnly}, receiver, {
     reporter,
     interrupt: signal,
   })
 }
 
-function sizeProblem(
+function findSizeError(
   {bucket, name, ...meta}: ObjectMeta,
   size: number,
   chunks: number,
@@ -162,7 +163,7 @@ function sizeProblem(
   )
 }
 
-function digestProblem({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptError | undefined {
+function findDigestError({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptError | undefined {
   const expected = readDigest(digest)
   const found = hash.digest()
   if (expected?.equals(found)) return undefined
