@@ -6,7 +6,7 @@ import {isObject, parseJson, toJson} from '#core/base/json.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import type {StoredMessage} from '#core/jetstream/read/stored-message.ts'
-import {readDigits, writePadded} from '#core/wire/frames.ts'
+import {readDigits, type Vary, writePadded} from '#core/wire/frames.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
@@ -14,6 +14,7 @@ import {clock, sleep, waitExactly} from '../measure/clock.ts'
 import {chooseWindow} from './bandwidth.ts'
 import type {ClientRun} from './client.ts'
 import {Exchange, isNoResponders, type ReplyVerdict} from './exchange.ts'
+import type {FrameTemplate, Layout} from './templates.ts'
 import {
   onlyWhileConnected,
   type Workload,
@@ -54,18 +55,16 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
   /** Returns the function that makes requests `{"seq":N…`, with N filled in for each message. */
   const prepareRequests = (restOfBody: string) => {
     const head = `{"seq":${'0'.repeat(SEQUENCE_DIGITS)}`
-    const template = {
+    const createSequenceWriter = (offsets: Layout): Vary => {
+      const digitsEnd = offsets.body + head.length
+      return (block, messageStart, benchmarkIndex) => {
+        const sequence = hasGaps ? nextSequence : first + (benchmarkIndex % storedMessages)
+        writePadded(block, messageStart + digitsEnd, SEQUENCE_DIGITS, sequence)
+      }
+    }
+    const template: FrameTemplate = {
       message: {subject, data: Buffer.from(head + restOfBody)},
-      vary: [
-        ({body}: {body: number}) =>
-          (block: Buffer, at: number, index: number) =>
-            writePadded(
-              block,
-              at + body + head.length,
-              SEQUENCE_DIGITS,
-              hasGaps ? nextSequence : first + (index % storedMessages),
-            ),
-      ],
+      vary: [createSequenceWriter],
     }
     return exchange.prepareMessages(template).make
   }
@@ -134,23 +133,26 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
   const {api, connection} = client
   const [filter = '>'] = plan.consumer?.filter ?? []
 
-  /** The current request: its number in the reply subject, and what has arrived for it. */
-  let requestNumber = 0
-  let messages = 0
-  let bytes = 0
-  let lastActivityAt = 0
-  /** Resolves the promise of the current request. */
-  let endBatch: (outcome: BatchOutcome) => void = () => {}
+  /** The current request. `requestBatch` sets all fields, and its responses update the counts. */
+  const request = {
+    /** Ends the reply subject, so that responses to earlier requests can be ignored. */
+    number: 0,
+    receivedMessages: 0,
+    receivedBytes: 0,
+    lastActivityAt: 0,
+    /** Resolves the promise of `requestBatch`. Only the first call counts. */
+    end(_outcome: BatchOutcome): void {},
+  }
 
   const inbox = client.receiveReplies({
     message(frame) {
       const {chunk, subjectStart, subjectEnd} = frame
-      if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== requestNumber) return
+      if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== request.number) return
 
       const reply = readDirectReply(frame)
       if ('bytes' in reply) {
-        messages++
-        bytes += reply.bytes
+        request.receivedMessages++
+        request.receivedBytes += reply.bytes
         return
       }
 
@@ -160,15 +162,15 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
         Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
 
       if (status === STATUS_END_OF_BATCH) {
-        endBatch({
+        request.end({
           nextSequence: readNumberHeader('Last-Sequence') + 1,
           remaining: readNumberHeader('Num-Pending'),
         })
       } else if (status === STATUS_NOT_FOUND) {
         // No message is left, so `nextSequence` is not used.
-        endBatch({nextSequence: 0, remaining: 0})
+        request.end({nextSequence: 0, remaining: 0})
       } else if (status === STATUS_NO_RESPONDERS) {
-        endBatch('again')
+        request.end('again')
       } else {
         client.fail(
           new CliError(`the stream rejected a batched direct get: ${description} (${status})`),
@@ -176,24 +178,25 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
       }
     },
     chunk() {
-      lastActivityAt = clock()
-      client.run?.tally.showPartialProgress(messages / plan.batch)
+      request.lastActivityAt = clock()
+      client.run?.tally.showPartialProgress(request.receivedMessages / plan.batch)
     },
   })
 
   function requestBatch(seq: number, batch: number): Promise<BatchOutcome> {
     const body = {seq, next_by_subj: filter, batch, max_bytes: chooseWindow(client, 'download')}
-    messages = 0
-    bytes = 0
-    lastActivityAt = clock()
+    request.number++
+    request.receivedMessages = 0
+    request.receivedBytes = 0
+    request.lastActivityAt = clock()
 
     const {tally} = client.currentRun
     // The batch counts as sent now, so that it is unanswered if the run ends before it is complete.
     tally.sent = tally.messages + batch
 
     return new Promise((resolve) => {
-      endBatch = resolve
-      const reply = `${inbox}.${++requestNumber}`
+      request.end = resolve
+      const reply = `${inbox}.${request.number}`
       connection.publish(`${api.prefix}.DIRECT.GET.${plan.stream.name}`, toJson(body), {reply})
     })
   }
@@ -204,13 +207,14 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
     {nextSequence, remaining}: BatchEnd,
     requestedAt: number,
   ): number {
-    tally.addMessages(messages, bytes)
+    tally.addMessages(request.receivedMessages, request.receivedBytes)
     // A batch can have fewer messages than were requested.
     tally.sent = tally.messages
-    if (messages > 0) tally.latencies.record(clock() - requestedAt)
+    if (request.receivedMessages > 0) tally.latencies.record(clock() - requestedAt)
 
     if (remaining !== 0 || tally.messages >= share.count) return nextSequence
-    if (share.count < Infinity) throw new CliError('the stream has no more messages')
+    const isEndless = share.count === Infinity
+    if (!isEndless) throw new CliError('the stream has no more messages')
     return first
   }
 
@@ -238,12 +242,12 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
   return {
     async work(run) {
       const check = onlyWhileConnected(client, (hasReconnected) => {
-        const isLate = isOverdue(connection, clock() - lastActivityAt, api.timeout)
+        const isLate = isOverdue(connection, clock() - request.lastActivityAt, api.timeout)
         if (isLate && !hasReconnected) checkLiveness(connection)
-        if (isLate || hasReconnected) endBatch('again')
+        if (isLate || hasReconnected) request.end('again')
       })
 
-      run.cancelled.addEventListener('abort', () => endBatch('again'), {once: true})
+      run.cancelled.addEventListener('abort', () => request.end('again'), {once: true})
       if (storedMessages > 0) await withPeriodicCheck(check, getAll(run))
     },
   }
@@ -277,10 +281,8 @@ export function readDirectReply({chunk, headersStart, start, end}: Frame): GetRe
   if (!hasOwnHeaders) return {bytes: end - start}
 
   const ownHeadersEnd = chunk.subarray(headersStart, start).lastIndexOf(FIRST_SERVER_HEADER)
-  return {
-    bytes:
-      end - start + (ownHeadersEnd < 0 ? start - headersStart : ownHeadersEnd + HEADERS_END_BYTES),
-  }
+  const headerBytes = ownHeadersEnd < 0 ? start - headersStart : ownHeadersEnd + HEADERS_END_BYTES
+  return {bytes: end - start + headerBytes}
 }
 
 /**

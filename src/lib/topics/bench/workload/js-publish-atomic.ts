@@ -8,7 +8,7 @@ import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {readOutcome} from '#core/jetstream/publish/outcome.ts'
 import {goDuration} from '#core/output/human.ts'
-import {type Frames, writeDigits} from '#core/wire/frames.ts'
+import {type Frames, type Vary, writeDigits} from '#core/wire/frames.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
@@ -16,7 +16,7 @@ import {clock, sleep, waitExactly} from '../measure/clock.ts'
 import {countSendable} from './bandwidth.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {getMaxWait} from './exchange.ts'
-import {createFrames, createTemplate, findDigitsEnd, messageIds} from './templates.ts'
+import {createFrames, createTemplate, findDigitsEnd, type Layout, messageIds} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const BATCH_NUMBER_DIGITS = 10
@@ -83,9 +83,10 @@ class AtomicPublisher implements Workload {
       this.attempt = new BatchAttempt(options, messages, run, finishedBefore)
       const {outcome, count} = await this.attempt.send()
 
-      // If only the answer to an earlier attempt was lost, the server finds duplicates.
+      // With message IDs, the server finds duplicates if only an earlier answer was lost.
       const hasDuplicates = hasCode(outcome, ErrorCode.AtomicPublishContainsDuplicateMessage)
-      if (outcome === 'stored' || (messages.ids && isRetry && hasDuplicates)) {
+      const wasStoredEarlier = messages.ids !== undefined && isRetry && hasDuplicates
+      if (outcome === 'stored' || wasStoredEarlier) {
         // The first message has as many bytes as those in the middle.
         tally.addMessages(count, (count - 1) * messages.middle.bytes + messages.commit.bytes)
         tally.latencies.record(clock() - latencyStart)
@@ -252,9 +253,9 @@ class BatchMessages {
     this.options = options
     this.body = getBody(options)
     this.ids = messageIds(options.client, options.plan)
-    this.first = this.encode([], 1, reply)
-    this.middle = this.encode([], options.plan.batch)
-    this.commit = this.encode(['Nats-Batch-Commit:1'], 1, reply)
+    this.first = this.encode([], {maxPerBlock: 1, reply})
+    this.middle = this.encode([], {maxPerBlock: options.plan.batch})
+    this.commit = this.encode(['Nats-Batch-Commit:1'], {maxPerBlock: 1, reply})
   }
 
   beginBatch(firstBenchmarkIndex: number): void {
@@ -266,8 +267,11 @@ class BatchMessages {
     return Number(answer.subject.slice(-BATCH_NUMBER_DIGITS)) === this.batchNumber
   }
 
-  /** Encodes one kind of message. The function in `vary` fills in the numbers of each copy. */
-  private encode(extraHeaders: string[], maxPerBlock: number, reply?: string): EncodedMessage {
+  /** Encodes one kind of message. Only a message with a `reply` subject is answered. */
+  private encode(
+    extraHeaders: string[],
+    {maxPerBlock, reply}: {maxPerBlock: number; reply?: string},
+  ): EncodedMessage {
     const {client, plan} = this.options
     const sequenceDigits = String(plan.batch).length
     // The sequence must be the last header, because its digits are found from the start of the
@@ -279,20 +283,18 @@ class BatchMessages {
     ]
 
     const {message, vary} = createTemplate(client, plan, this.body, {headers, ids: this.ids})
-    vary.push((offsets) => {
+    const createNumberWriter = (offsets: Layout): Vary => {
       const idEnd =
         offsets.headers + findDigitsEnd(message.headers!, this.idPrefix, BATCH_NUMBER_DIGITS)
-      return (block, at, index) => {
+      const sequenceEnd = offsets.body - HEADERS_END_BYTES
+      return (block, at, benchmarkIndex) => {
+        const sequenceInBatch = benchmarkIndex - this.firstBenchmarkIndex + 1
         writeDigits(block, at + idEnd, BATCH_NUMBER_DIGITS, this.batchNumber)
-        writeDigits(
-          block,
-          at + offsets.body - HEADERS_END_BYTES,
-          sequenceDigits,
-          index - this.firstBenchmarkIndex + 1,
-        )
+        writeDigits(block, at + sequenceEnd, sequenceDigits, sequenceInBatch)
         if (reply) writeDigits(block, at + offsets.replyEnd, BATCH_NUMBER_DIGITS, this.batchNumber)
       }
-    })
+    }
+    vary.push(createNumberWriter)
     return createFrames(client, {message: {...message, reply}, vary}, maxPerBlock)
   }
 }

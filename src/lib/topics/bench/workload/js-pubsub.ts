@@ -1,12 +1,12 @@
 import {readOutcome} from '#core/jetstream/publish/outcome.ts'
-import {readDigits} from '#core/wire/frames.ts'
+import {readDigits, type Vary} from '#core/wire/frames.ts'
 import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 import {clock} from '../measure/clock.ts'
 import {PublisherRecorder} from '../measure/delivery/records.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {StreamSubscriber, type StreamSubscriberOptions} from './js-subscriber.ts'
 import {toRunHash, writeStamp} from './messages.ts'
-import {createTemplate} from './templates.ts'
+import {createTemplate, type Layout} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /** `bench js pubsub`: the workload for the role of the client. */
@@ -23,14 +23,20 @@ function publishWithStamps(options: WorkloadOptions<'batch'>): Workload {
   const stamp = {runHash: 0, publisher: member.client, index: 0, time: 0}
   let recorder = new PublisherRecorder()
 
+  function createStampWriter({body: bodyOffset}: Layout): Vary {
+    // This runs each time that a message is written, also for a retry. It reuses the stamp object.
+    return (block, messageStart, benchmarkIndex) => {
+      // The benchmark numbers the messages of all publishers. In its run, each counts from 0.
+      const indexInRun = benchmarkIndex - client.currentRun.share.first
+      stamp.index = indexInRun
+      stamp.time = exchange.getLatencyStart(indexInRun)
+      recorder.sent = Math.max(recorder.sent, indexInRun + 1)
+      writeStamp(block, messageStart + bodyOffset, stamp)
+    }
+  }
+
   const template = createTemplate(client, plan, getBody(options))
-  // Called each time that a message is written, also for a retry. One stamp object serves all.
-  template.vary.push(({body}) => (block, at, index) => {
-    stamp.index = index - client.currentRun.share.first
-    stamp.time = exchange.getLatencyStart(stamp.index)
-    recorder.sent = Math.max(recorder.sent, stamp.index + 1)
-    writeStamp(block, at + body, stamp)
-  })
+  template.vary.push(createStampWriter)
   const messages = exchange.prepareMessages(template)
 
   /** Records an answer. Returns the bytes to count, `again` to retry, or the stream's refusal. */
@@ -49,7 +55,8 @@ function publishWithStamps(options: WorkloadOptions<'batch'>): Workload {
       recorder.acknowledge(indexInRun, Number(outcome.ack.seq), outcome.ack.duplicate)
     }
 
-    recorder.pauses.record(now - client.currentRun.tally.started)
+    const msSinceStart = now - client.currentRun.tally.started
+    recorder.pauses.record(msSinceStart)
     return messages.bytes
   }
 
@@ -61,11 +68,11 @@ function publishWithStamps(options: WorkloadOptions<'batch'>): Workload {
     },
     async work(run) {
       await exchange.run(run, {...messages, judge})
-      // A pause is recorded by the acknowledgement that ends it. If the run ends without one, the
-      // time since the last acknowledgement is a pause too.
-      const isLastUnanswered = recorder
-        .toRecord()
-        .unknown.some(([, last]) => last + 1 === recorder.sent)
+      // `pauses` has the times between acknowledgements. If the run ends without one, the time
+      // since the last acknowledgement is a pause too.
+      const {unknown: unansweredRanges} = recorder.toRecord()
+      const lastSentIndex = recorder.sent - 1
+      const isLastUnanswered = unansweredRanges.some(([, last]) => last === lastSentIndex)
       if (isLastUnanswered || !client.isConnected) {
         recorder.pauses.record(clock() - run.tally.started)
       }

@@ -26,6 +26,8 @@ export type StreamSubscriberOptions = WorkloadOptions<'subject' | 'stream' | 'ba
 
 const RETRY_MS = 100
 const DRAIN_CHECK_MS = 100
+/** `Acks` can report the bytes of confirmed messages, but a subscriber counts them on arrival. */
+const UNCOUNTED_BYTES = 0
 /** A subscriber continues for this time, to find out which messages are lost. */
 const READ_AFTER_INTERRUPT_MS = 2000
 
@@ -135,7 +137,8 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const {client, plan} = this.options
     const info = await consumerInfo(client.api, plan.stream.name, this.consumerName)
     const isIdle = Number(info.num_pending) === 0 && Number(info.num_ack_pending) === 0
-    if (lastSequence === 0) return isIdle
+    const hasNoMessages = lastSequence === 0
+    if (hasNoMessages) return isIdle
     // If the last message has not arrived, being idle is not enough: the replica of the consumer
     // may not have that message yet.
     if (this.recorder.highestSequence < lastSequence) {
@@ -158,7 +161,8 @@ export class StreamSubscriber implements Workload, Receiver<void> {
 
     // Messages of abandoned requests are deliveries, too.
     if (inbox.isCurrentResponse(frame)) inbox.countMessage(frame)
-    this.acks.add(frame.chunk, frame.replyStart, frame.replyEnd, Number(delivery.sequence), 0)
+    const sequence = Number(delivery.sequence)
+    this.acks.add(frame.chunk, frame.replyStart, frame.replyEnd, sequence, UNCOUNTED_BYTES)
     this.countDelivery(frame, run)
   }
 
@@ -167,14 +171,14 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const isNewSequence = recorder.addDelivery(delivery)
     if (!isStamp(chunk, start, end, this.runHash)) return
 
-    // A known message with a new sequence was stored twice. With a known sequence, it is
-    // redelivered.
     const isNewMessage = recorder.addMessage(readPublisher(chunk, start), readIndex(chunk, start))
-    if (delivery.deliveries > 1 || !(isNewMessage || isNewSequence)) tally.redelivered++
+    const isStoredTwice = !isNewMessage && isNewSequence
+    const isReceivedAgain = !isNewMessage && !isNewSequence
+    if (delivery.deliveries > 1 || isReceivedAgain) tally.redelivered++
     if (isNewMessage) {
       tally.latencies.record(this.chunkTime - readTime(chunk, start))
       tally.addMessages(1, end - headersStart, this.chunkTime)
-    } else if (isNewSequence) {
+    } else if (isStoredTwice) {
       tally.duplicates++
     }
   }
@@ -185,9 +189,10 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     this.chunkTime = 0
     if (!run || chunkTime === 0) return
 
-    const {started, ended} = run.tally
-    // Only a new message ends a pause. If this chunk had one, `count` has set `ended` to its time.
-    if (ended === chunkTime) this.recorder.pauses.record(ended - started)
+    const {started, ended: lastNewMessageAt} = run.tally
+    const hadNewMessage = lastNewMessageAt === chunkTime
+    // `pauses` has the times between new messages, so a redelivery does not end a pause.
+    if (hadNewMessage) this.recorder.pauses.record(chunkTime - started)
     this.acks.send()
     this.inbox.noteActivity()
     this.requestMore()
@@ -196,7 +201,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   private handleStatus(status: PullStatus | undefined): void {
     if (!status) return
 
-    // The coordinator creates a missing consumer again.
+    // If the consumer is gone, `repair` of the setup creates it again.
     if (status.meaning === 'retry' || status.meaning === 'gone') this.inbox.openAnew(RETRY_MS)
     else this.inbox.endRequest(status)
   }

@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
 import {goDuration} from '#core/output/human.ts'
-import type {Frames} from '#core/wire/frames.ts'
+import type {Frames, Vary} from '#core/wire/frames.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {clock} from '../measure/clock.ts'
@@ -11,7 +11,7 @@ import {BenchClient, type ClientRun} from './client.ts'
 import {ReceivedNumbers, readMarkedIndex, toRunHash, writeMark} from './messages.ts'
 import {startProbes, waitForLate, waitForProbes} from './pubsub.ts'
 import {request} from './request.ts'
-import {createFrames, createTemplate} from './templates.ts'
+import {createFrames, createTemplate, type Layout} from './templates.ts'
 import {MAX_REQUESTS} from './windows.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
@@ -19,11 +19,11 @@ const MAX_PER_WRITE = 64
 
 /** `bench latency`: sends requests, or messages to itself, each when it is due. */
 export async function measureLatency(options: WorkloadOptions): Promise<Workload> {
-  const {plan, client, receiving, reporter} = options
+  const {plan, client, receiving: receiverSettings, reporter} = options
   if (plan.way === 'request') return request(options, MAX_REQUESTS)
-  if (!receiving) return new LatencyMeter(options)
+  if (!receiverSettings) return new LatencyMeter(options)
 
-  const receivingClient = await BenchClient.open(receiving, reporter)
+  const receivingClient = await BenchClient.open(receiverSettings, reporter)
   receivingClient.failed.catch(client.fail)
   const meter = new LatencyMeter(options, receivingClient)
   await meter.waitUntilReached(receivingClient)
@@ -56,9 +56,7 @@ class LatencyMeter implements Workload, Receiver<void> {
     const {plan, client, member, id} = options
     const subject = `${plan.subject}.${member.client}`
     const template = createTemplate(client, {...plan, subject}, getBody(options))
-    template.vary.push(({body}) => (block, at, index) => {
-      writeMark(block, at + body, this.runHash, index - client.currentRun.share.first)
-    })
+    template.vary.push((offsets) => this.createMarkWriter(offsets))
     const {frames, bytes} = createFrames(client, template, MAX_PER_WRITE)
 
     this.client = client
@@ -69,6 +67,13 @@ class LatencyMeter implements Workload, Receiver<void> {
     this.messageBytes = bytes
     const subscriber = receivingClient ?? client
     subscriber.receive(plan.subjects === undefined ? subject : `${subject}.*`, this)
+  }
+
+  private createMarkWriter({body: bodyOffset}: Layout): Vary {
+    return (block, messageStart, benchmarkIndex) => {
+      const indexInRun = benchmarkIndex - this.client.currentRun.share.first
+      writeMark(block, messageStart + bodyOffset, this.runHash, indexInRun)
+    }
   }
 
   /**

@@ -12,25 +12,31 @@ import {clock} from '../measure/clock.ts'
 import {chooseWindow} from './bandwidth.ts'
 import type {WorkloadOptions} from './workload.ts'
 
+/** The value of `lastActivityAt` with which no request can be overdue. */
+const NOT_WAITING = Infinity
+
 /**
  * The pull requests of a client, and the subscription for their messages. When requests are lost, a
  * new subscription replaces the old one, so that late messages are recognized.
  */
 export class PullInbox {
-  isOpen = false
-  private pausedUntil = 0
   private readonly options: WorkloadOptions<'stream'>
   private readonly consumer: ConsumerConfig
   private readonly receiver: Receiver<void>
+
+  // `openAnew` sets this group, which describes the current subscription.
+  isOpen = false
   private subscription: Subscription | undefined
   /** Each frame has the ID of its subscription. */
   private subscriptionId = -1
   private requests: PullRequests | undefined
-  /** The number of requests on this subscription, and of responses to them. */
+  private pausedUntil = 0
   private requestCount = 0
   private responseCount = 0
-  /** Whether each request asks for one message, because further responses would not arrive. */
-  private getsOneResponseOnly = false
+  /** The time of the last request or response; NOT_WAITING before any request, and when closed. */
+  private lastActivityAt = NOT_WAITING
+
+  // Each request sets this group.
   /** Without a response for this time, the requests count as lost. */
   private maxSilenceMs = 0
   /**
@@ -38,10 +44,9 @@ export class PullInbox {
    * request delivers nothing because a message is too large, `readStatus` reports a refusal.
    */
   private batchAtByteLimit: number | undefined
-  /**
-   * The time of the last request or response; Infinity before the first request, and when closed.
-   */
-  private lastActivityAt = Infinity
+
+  /** Once `checkIfLost` has set this, each request asks for only one message. */
+  private getsOneResponseOnly = false
 
   constructor(options: WorkloadOptions<'stream'>, receiver: Receiver<void>) {
     this.options = options
@@ -81,7 +86,7 @@ export class PullInbox {
     this.isOpen = true
     this.pausedUntil = clock() + pauseMs
     this.requestCount = this.responseCount = 0
-    this.lastActivityAt = Infinity
+    this.lastActivityAt = NOT_WAITING
   }
 
   /** Whether a frame is a response to the current requests. */
@@ -96,7 +101,7 @@ export class PullInbox {
   /** Resolves when no more messages arrive. */
   async close(): Promise<void> {
     this.isOpen = false
-    this.lastActivityAt = Infinity
+    this.lastActivityAt = NOT_WAITING
     if (this.expected > 0) await this.subscription?.drain()
     else this.subscription?.unsubscribe()
   }
@@ -114,8 +119,8 @@ export class PullInbox {
 
     // `times` is 1, except for requests for a single message: many of those are sent at once.
     const {body, times, maxSilence} = planRequest(this.consumer, limits, plan.batch)
-    this.batchAtByteLimit =
-      body.max_bytes === Number(this.consumer.max_bytes) ? body.batch : undefined
+    const isAtByteLimit = body.max_bytes === Number(this.consumer.max_bytes)
+    this.batchAtByteLimit = isAtByteLimit ? body.batch : undefined
     this.maxSilenceMs = maxSilence
     this.lastActivityAt = clock()
     this.requestCount += times
@@ -163,7 +168,7 @@ export class PullInbox {
    * that had a response.
    */
   noteActivity(): void {
-    if (this.lastActivityAt < Infinity) this.lastActivityAt = clock()
+    if (this.lastActivityAt !== NOT_WAITING) this.lastActivityAt = clock()
   }
 
   /**
