@@ -21,16 +21,19 @@ import {pauseUntil, startPolicy} from './time.ts'
 export type Place = {api: JetStreamApi; stream: string}
 
 /** The configuration that the Go client gives a consumer without flags. */
-export const defaultConsumerConfig = (options: ConsumerOptions): ConsumerConfig => ({
-  ack_policy: options.target ? 'none' : 'explicit',
-  deliver_policy: 'all',
-  // A backoff needs one delivery more than it has waits. A push consumer gets no limit (-1),
-  // because its default ack policy causes no redelivery.
-  max_deliver:
-    options.backoff === 'linear' && !options.target ? countBackoffSteps(options) + 1 : -1,
-  replay_policy: 'instant',
-  num_replicas: 0,
-})
+export function defaultConsumerConfig(options: ConsumerOptions): ConsumerConfig {
+  const isPush = Boolean(options.target)
+  // The default ack policy of a push consumer causes no redelivery, so it needs no limit.
+  const limitsDeliveries = options.backoff === 'linear' && !isPush
+  return {
+    ack_policy: isPush ? 'none' : 'explicit',
+    deliver_policy: 'all',
+    // A backoff needs one delivery more than it has waits.
+    max_deliver: limitsDeliveries ? countBackoffSteps(options) + 1 : -1,
+    replay_policy: 'instant',
+    num_replicas: 0,
+  }
+}
 
 /**
  * Applies options to a configuration, and keeps everything else.
@@ -49,7 +52,7 @@ export function buildConsumer(
   warnIfBackoffIsSwapped(options, reporter)
   dropBackoffFlags(base, options, reporter)
   // The backoff of the base stays unless --backoff replaces it.
-  const waitWarning = !options.backoff && describeReplacedWait(base)
+  const waitWarning = options.backoff ? undefined : describeReplacedWait(base)
   if (waitWarning) reporter.warn(waitWarning)
   return applyOptions(base, options, now)
 }
@@ -134,10 +137,8 @@ export function countBackoffSteps(
 ): number {
   const hasTooFewDeliveries =
     maxDeliver !== undefined && maxDeliver > 0 && maxDeliver < defaultSteps
-  return (
-    options['backoff-steps'] ??
-    (hasTooFewDeliveries ? Math.max(1, Number(maxDeliver) - 1) : defaultSteps)
-  )
+  const fittingSteps = hasTooFewDeliveries ? Math.max(1, Number(maxDeliver) - 1) : defaultSteps
+  return options['backoff-steps'] ?? fittingSteps
 }
 
 function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {

@@ -33,8 +33,8 @@ const percentFlag = Flags.custom<number>({
   async parse(input) {
     // The default of the Go client.
     if (input === '-1') return 0
-    const value = /^\d+(\.\d+)?%?$/.test(input) ? Number.parseFloat(input) : Number.NaN
-    if (value <= 100) return value
+    const value = Number.parseFloat(input)
+    if (/^\d+(\.\d+)?%?$/.test(input) && value <= 100) return value
     throw new UsageError(
       `--sample must be a percentage from 0 to 100, not ${JSON.stringify(input)}`,
     )

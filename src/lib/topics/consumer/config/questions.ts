@@ -25,6 +25,8 @@ import {startPolicy} from './time.ts'
 
 type Option = keyof typeof consumerFlags
 
+const PROPOSED_BACKOFF_STEPS = 20
+
 const readCountOrMinusOne = readLimit(-1)
 const checkDurationOrMinusOne: AnswerCheck = (answer) =>
   readDurationLimit(answer) === undefined ? 'give a duration, for example 30s or 1h' : undefined
@@ -44,6 +46,10 @@ const helpOn = (option: Option) => `--${option}: ${consumerFlags[option].summary
 /** Asks for the value of a flag, and shows its help for the answer `?`. */
 const askFlag = (question: string, option: Option, initial?: string, check?: AnswerCheck) =>
   askText(question, `--${option}`, initial, check, helpOn(option))
+
+/** Like `askFlag`, for yes or no. The default is no. */
+const askSwitch = (question: string, option: Option, flag = `--${option}`) =>
+  askYes(question, flag, false, helpOn(option))
 
 /** Asks for the deliver subject, also with --defaults. An empty answer sets `options.pull`. */
 async function askTarget(option: Option, options: ConsumerOptions): Promise<string | undefined> {
@@ -125,13 +131,11 @@ const QUESTIONS: Question[] = [
   {
     option: 'flow-control',
     when: canChooseFlowControl,
-    ask: (option) =>
-      askYes('Enable Flow Control, ie --flow-control', `--${option}`, false, helpOn(option)),
+    ask: (option) => askSwitch('Enable Flow Control, ie --flow-control', option),
   },
   {
     option: 'headers-only',
-    ask: (option) =>
-      askYes('Deliver headers only without bodies', `--no-${option}`, false, helpOn(option)),
+    ask: (option) => askSwitch('Deliver headers only without bodies', option, `--no-${option}`),
   },
   {option: 'backoff', when: needsAcks, ask: askBackoff},
   {
@@ -147,14 +151,16 @@ const QUESTIONS: Question[] = [
 ]
 
 /** @param typedFlags the flags on the command line, also empty ones, which `options` lacks */
-export const listOpenQuestions = (
+export function listOpenQuestions(
   options: ConsumerOptions & {defaults?: boolean},
   typedFlags: Set<string>,
-): Question[] =>
-  QUESTIONS.filter(({option}) => !options.defaults || option === 'target').filter(
-    ({option, when}) =>
-      options[option] === undefined && !typedFlags.has(option) && when?.(options) !== false,
-  )
+): Question[] {
+  return QUESTIONS.filter(({option, when}) => {
+    const takesDefault = options.defaults && option !== 'target'
+    const isAnswered = options[option] !== undefined || typedFlags.has(option)
+    return !takesDefault && !isAnswered && (!when || when(options))
+  })
+}
 
 /**
  * Checks what is possible before connecting: that there is a terminal if something without a
@@ -212,8 +218,8 @@ async function askMaxPending(option: Option, _options: ConsumerOptions, place?: 
  * propose up to 10m in 20 steps, although the flags default to 20m and 10 steps.
  */
 async function askBackoff(option: Option, options: ConsumerOptions): Promise<'linear' | undefined> {
+  if (!(await askSwitch('Add a Retry Backoff Policy', option))) return undefined
   const flag = `--${option}`
-  if (!(await askYes('Add a Retry Backoff Policy', flag, false, helpOn(option)))) return undefined
   const policy = await askChoice('Backoff policy', flag, choices('linear', 'none'), 'linear')
   if (policy === 'none') return undefined
 
@@ -228,7 +234,9 @@ async function askBackoff(option: Option, options: ConsumerOptions): Promise<'li
 
   const checkSteps: AnswerCheck = (answer) =>
     (readCountOrMinusOne(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
-  const proposed = String(countBackoffSteps(options, options['max-deliver'], 20))
+  const proposed = String(
+    countBackoffSteps(options, options['max-deliver'], PROPOSED_BACKOFF_STEPS),
+  )
   options['backoff-steps'] ??= Number(
     await askFlag(
       'Number of steps to generate in the policy',

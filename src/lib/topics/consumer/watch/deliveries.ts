@@ -12,6 +12,9 @@ import {ROUTE_MS, type Snapshot, UnseenAnswers} from './unseen.ts'
 /** Limits the memory. Beyond it, the older half of the open deliveries is forgotten. */
 const MAX_OPEN = 100_000
 
+/** The `earliestStart` of a delivery that was made before the baseline. */
+const BEFORE_BASELINE = -Infinity
+
 /** An answer after the ack wait. */
 export type Lateness = {
   /** A lower bound of the time (ms) from the delivery to its answer. */
@@ -24,7 +27,7 @@ export type Lateness = {
 
 /** A delivery without an answer, other than progress reports. */
 type OpenDelivery = {
-  /** Its ack wait began between these two times. An unknown bound is -Infinity or Infinity. */
+  /** Its ack wait began between these two times. `latestStart` is Infinity if it is unknown. */
   earliestStart: number
   latestStart: number
   /** The sequence of its message in the stream, if the snapshots or a progress report show it. */
@@ -66,23 +69,28 @@ export class Deliveries {
   readonly workerLoad = {busyMs: 0, mostHeld: 0}
   /** Whether an answer had a sequence that this consumer has not reached, and so is another's. */
   hasForeignAnswers = false
-  /** By sequence, ascending, except for those from before the baseline that reported progress. */
-  private readonly open = new Map<number, OpenDelivery>()
+
+  private latestSnapshot: Snapshot
+  /** The result of `listAckWaits` for `latestSnapshot`. */
+  private ackWaits: number[]
+  private readonly unseenAnswers = new UnseenAnswers()
+
   /** The highest sequence that a snapshot or an answer has shown. */
   private highestKnown = 0
-  /** With the ack policy `all`: the highest sequence that was acknowledged. */
-  private acknowledgedUpTo = 0
-  /** Undefined until the first snapshot, and from `restartTracking` until the next one. */
-  private baseline: Baseline | undefined
-  private latestSnapshot: Snapshot
   /** `highestKnown` when the latest snapshot arrived. */
   private highestKnownAtSnapshot = 0
-  private ackWaits: number[]
   /** `highestKnown` at the first baseline of the watch; undefined until then. */
   private highestKnownAtStart: number | undefined
+
+  // Once a snapshot has set the baseline, each new delivery is added to `open`, and its answer
+  // removes it. `restartTracking` clears both, until a later snapshot sets a new baseline.
+  private baseline: Baseline | undefined
+  /** By sequence, ascending, except for those from before the baseline that reported progress. */
+  private readonly open = new Map<number, OpenDelivery>()
   /** Whether deliveries were left out of `open`, because it was full or they need no answer. */
   private hasUntrackedDeliveries = false
-  private readonly unseenAnswers = new UnseenAnswers()
+  /** With the ack policy `all`: the highest sequence that was acknowledged. */
+  private acknowledgedUpTo = 0
 
   constructor(initial: Snapshot) {
     this.latestSnapshot = initial
@@ -106,7 +114,7 @@ export class Deliveries {
 
   /** @returns `isRepeated` if its delivery was answered before, and `late` if it is late */
   addAnswer(answer: Answer, now: number): {isRepeated: boolean; late?: Lateness} {
-    const {type, consumer_sequence: sequence, deliveries} = answer
+    const {type, consumer_sequence: sequence, deliveries: attempt} = answer
     this.unseenAnswers.addAnswer(now)
     this.openDeliveriesUpTo(sequence, now)
 
@@ -114,7 +122,7 @@ export class Deliveries {
     // A delivery that is not open was answered before, unless it was never tracked.
     if (!delivery) return {isRepeated: !this.hasUntrackedDeliveries}
 
-    const late = this.measureLateness(delivery, deliveries)
+    const late = this.measureLateness(delivery, attempt)
     if (type === 'progress') {
       // A progress report restarts the ack wait.
       const earliestStart = this.caughtUpAt
@@ -122,7 +130,7 @@ export class Deliveries {
         earliestStart,
         latestStart: now,
         streamSequence: answer.sequence,
-        attempt: deliveries,
+        attempt,
         lateProgressReport: late,
         state: 'waiting',
       })
@@ -139,26 +147,16 @@ export class Deliveries {
   addSnapshot(snapshot: Snapshot): number {
     const previous = this.latestSnapshot
     const reportedSequence = countDelivered(snapshot)
-    // The consumer reports fewer deliveries than were known before we asked. If its own count has
-    // not gone back, the higher sequence came from the answer for another consumer.
     const isBelowKnown = reportedSequence < this.highestKnownAtSnapshot
-    // The state of a replicated consumer can be a moment behind its deliveries.
-    const isSnapshotExact = this.baseline !== undefined && !snapshot.info.cluster?.replicas
-    const hasGoneBack = reportedSequence < countDelivered(previous)
-    this.hasForeignAnswers ||= isBelowKnown && isSnapshotExact && !hasGoneBack
-    if (isBelowKnown) {
-      this.restartTracking()
-      this.highestKnown = reportedSequence
-    }
+    if (isBelowKnown) this.fallBackTo(snapshot)
 
+    // New deliveries were made after `caughtUpAt`, so `latestSnapshot` must still be the previous.
     const lacksBaseline = !this.baseline
     this.openDeliveriesUpTo(reportedSequence, snapshot.received)
     if (lacksBaseline && !isBelowKnown) this.setBaseline(snapshot)
 
     this.deriveStreamSequences(previous, snapshot)
-    const pending = Number(snapshot.info.num_ack_pending ?? 0)
-    this.workerLoad.mostHeld = Math.max(this.workerLoad.mostHeld, pending)
-    if (pending > 0) this.workerLoad.busyMs += snapshot.received - previous.received
+    this.addWorkerLoad(previous, snapshot)
 
     this.latestSnapshot = snapshot
     this.highestKnownAtSnapshot = this.highestKnown
@@ -167,11 +165,33 @@ export class Deliveries {
 
     // The answers from before the previous snapshot have had time to arrive.
     const overdue = this.markEndedAtServer(previous) + this.markOverdueByAge()
+    this.unseenAnswers.addSnapshot(snapshot, lacksBaseline, this.isOldestLongOverdue())
+    return overdue
+  }
+
+  /** Handles a new snapshot with fewer deliveries than were known before it was requested. */
+  private fallBackTo(snapshot: Snapshot): void {
+    const reportedSequence = countDelivered(snapshot)
+    // The state of a replicated consumer can be a moment behind its deliveries.
+    const isSnapshotExact = this.baseline !== undefined && !snapshot.info.cluster?.replicas
+    // If the consumer's own count has not gone back, the higher sequence was another consumer's.
+    const hasGoneBack = reportedSequence < countDelivered(this.latestSnapshot)
+    this.hasForeignAnswers ||= isSnapshotExact && !hasGoneBack
+    this.restartTracking()
+    this.highestKnown = reportedSequence
+  }
+
+  private addWorkerLoad(previous: Snapshot, snapshot: Snapshot): void {
+    const held = Number(snapshot.info.num_ack_pending ?? 0)
+    this.workerLoad.mostHeld = Math.max(this.workerLoad.mostHeld, held)
+    if (held > 0) this.workerLoad.busyMs += snapshot.received - previous.received
+  }
+
+  /** Whether it has outlasted each ack wait, and the time that an answer may need to reach us. */
+  private isOldestLongOverdue(): boolean {
     const [oldest] = this.open.values()
     const age = this.caughtUpAt - (oldest?.latestStart ?? Infinity)
-    const hasOverdue = age > maxOfList(this.ackWaits) + ROUTE_MS
-    this.unseenAnswers.addSnapshot(snapshot, lacksBaseline, hasOverdue)
-    return overdue
+    return age > maxOfList(this.ackWaits) + ROUTE_MS
   }
 
   private setBaseline(snapshot: Snapshot): void {
@@ -278,7 +298,7 @@ export class Deliveries {
     // Without an upper bound of its start, a delivery is never late.
     const hasUpperBound = baseline && sequence > baseline.ackFloor
     return {
-      earliestStart: -Infinity,
+      earliestStart: BEFORE_BASELINE,
       latestStart: hasUpperBound ? baseline.latestStart : Infinity,
       state: 'waiting',
     }
@@ -292,7 +312,7 @@ export class Deliveries {
     const minAnswerMs = this.caughtUpAt - delivery.latestStart
     const ackWaitMs = this.findAckWait(attempt)
     this.slowestAnswerMs = Math.max(this.slowestAnswerMs, minAnswerMs)
-    const isBeforeBaseline = delivery.earliestStart === -Infinity
+    const isBeforeBaseline = delivery.earliestStart === BEFORE_BASELINE
     return (
       delivery.lateProgressReport ??
       (minAnswerMs > ackWaitMs

@@ -130,19 +130,17 @@ const EXPLANATIONS: Record<
 > = {
   late({info, answers, workerLoad}) {
     const {after: slowest, wait, isBeforeBaseline: isMinimum} = answers.slowest!
-    // The workers count as being at the limit of their speed if they held many messages, and late
-    // answers and redeliveries make up at least a quarter of all answers. Then the advice needs
-    // their `rate`, in answers per millisecond.
-    const isBusy =
-      workerLoad.mostHeld >= MIN_BUFFERED_MESSAGES &&
-      4 * (sumAnswers(answers.late) + answers.redelivered) >= sumAnswers(answers.all)
-    const busy = isBusy
-      ? {held: workerLoad.mostHeld, rate: sumAnswers(answers.all) / workerLoad.busyMs}
-      : undefined
+    // The workers count as busy, at the limit of their speed, if they held many messages, and late
+    // answers and redeliveries make up at least a quarter of all answers.
+    const {mostHeld, busyMs} = workerLoad
+    const allAnswers = sumAnswers(answers.all)
+    const lateOrRedelivered = sumAnswers(answers.late) + answers.redelivered
+    const isBusy = mostHeld >= MIN_BUFFERED_MESSAGES && lateOrRedelivered >= allAnswers / 4
+    const load = isBusy ? {held: mostHeld, rate: allAnswers / busyMs} : undefined
     const caveat = isMinimum ? ' That is only a minimum: it began before the watch.' : ''
     return {
       evidence: `Workers answer after the ack wait, so messages are processed twice. The wait is ${goDuration(wait)}, and a delivery took at least ${formatLowerBound(slowest)}.${caveat}`,
-      advice: adviseOnLateAnswers(info, {slowest, isMinimum, load: busy}),
+      advice: adviseOnLateAnswers(info, {slowest, isMinimum, load}),
     }
   },
   rejected({info, answers}) {
@@ -215,7 +213,8 @@ export function renderSummary(summary: WatchSummary, observation: Observation): 
   }
   if (unexplained) lines.push(wrap(unexplained))
   if (notVisible) lines.push(wrap(`${notVisible}.`))
-  if (lines.length === 1) lines.push(wrap(describeNoCause(observation)))
+  const hasOnlyCounts = lines.length === 1
+  if (hasOnlyCounts) lines.push(wrap(describeNoCause(observation)))
 
   for (const {check, evidence} of problems) {
     const isExplained = check === 'redelivered' && advice.length > 0

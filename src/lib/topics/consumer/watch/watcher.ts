@@ -22,6 +22,9 @@ import type {Observation} from './summary.ts'
 const MIN_INTERVAL_MS = 100
 const MAX_INTERVAL_MS = 500
 
+/** The domain in the subject of an answer, if the server has none. */
+const NO_DOMAIN = '_'
+
 const VISIBILITY_WARNINGS = {
   interrupted:
     'Answers were not visible during a reconnect or an election. The deliveries during that time were not checked',
@@ -140,24 +143,27 @@ export class ConsumerWatcher implements Recipient {
     owner: {domain: string; account: string},
   ): Promise<void> {
     const {api} = this
+    // The watched consumer is local, behind an API that our account imports, or in another domain.
     const isLocal = !api.isForeign && api.connection.info?.jetstream
-    // The domain of the watched consumer: `_` for none, and undefined if it is unknown.
-    const domain = isLocal ? (getOwnDomain(api) ?? '_') : readDomain(api.prefix)
-    let isForWatched = domain === undefined || domain === owner.domain
+    const domain = isLocal ? (getOwnDomain(api) ?? NO_DOMAIN) : readDomain(api.prefix)
     const isImported = api.isForeign && !domain
+    const isDomainUnknown = domain === undefined
+    let isForWatched = isDomainUnknown || domain === owner.domain
     // A local consumer is in our account, and one behind an imported API is in another account. In
     // another domain, our account can have another name, so accounts are not compared there.
     if (isForWatched && (isLocal || isImported) && !api.isMinimal) {
       this.ownAccountHash ??= userInfo(api.connection).then(
         ({account}) => account && toServerHash(account),
       )
-      const account = await this.ownAccountHash
-      if (account) isForWatched = isLocal ? account === owner.account : account !== owner.account
+      const ownAccount = await this.ownAccountHash
+      const isInOwnAccount = ownAccount === owner.account
+      if (ownAccount) isForWatched = isLocal ? isInOwnAccount : !isInOwnAccount
     }
 
     if (isForWatched) this.countAndPrint(answer)
     else this.informOnce('Ignoring answers for a consumer in another domain or account')
-    this.chunk()
+    // After an `await`, the call of `chunk` for this answer is already over.
+    this.options.output.commit()
   }
 
   private countAndPrint(answer: Answer): void {
@@ -221,14 +227,14 @@ export class ConsumerWatcher implements Recipient {
     this.info = info
     const overdue = this.deliveries.addSnapshot({info, requested, received: performance.now()})
     if (this.deliveries.hasProofOfUnseenAnswers) this.informOnce(VISIBILITY_WARNINGS.someUnseen)
-    if (
-      overdue > 0 &&
-      !this.deliveries.countOpen().hasUnseenAnswers &&
-      !this.explainUnreliableAnswers()
-    ) {
+    if (overdue > 0 && !this.mayHaveMissedAnswers()) {
       this.options.printer.overdue(overdue)
       this.options.output.commit()
     }
+  }
+
+  private mayHaveMissedAnswers(): boolean {
+    return this.deliveries.countOpen().hasUnseenAnswers || Boolean(this.explainUnreliableAnswers())
   }
 
   /** The connection or the leader is lost, or the state of the consumer cannot be read. */
