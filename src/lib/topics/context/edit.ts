@@ -142,9 +142,8 @@ export function contextFromYaml(
     const offset = node.range?.[0] ?? 0
     const key = contextKeys.find((known) => known === node.value)
     if (key) {
-      Object.assign(context, {
-        [key]: parseSetting(key, value, (what) => createError(offset, `"${key}" ${what}`)),
-      })
+      const createSettingError = (what: string) => createError(offset, `"${key}" ${what}`)
+      Object.assign(context, {[key]: parseSetting(key, value, createSettingError)})
       continue
     }
 
@@ -176,7 +175,8 @@ function parseSetting(
 
   if (!isScalar(node) && !isNull) throw createError('must be a string')
   const value = isNull ? '' : String((node as {value: unknown}).value)
-  if (typeof emptyContext[key] !== 'boolean') return value
+  const isBooleanSetting = typeof emptyContext[key] === 'boolean'
+  if (!isBooleanSetting) return value
   if (!/^(true|false|)$/.test(value)) throw createError('must be true or false')
   return value === 'true'
 }
