@@ -169,6 +169,10 @@ function addSources(
 export function renderKvInfo(info: StreamInfo): string {
   const {config, mirror: mirrorState, sources: sourceStates} = info
   const {mirror, sources} = config
+  const findState = (source: StreamSource) =>
+    sourceStates?.find(
+      ({name, external}) => name === source.name && external?.api === source.external?.api,
+    )
   return renderRecord(
     headline(KV, info),
     [
@@ -181,13 +185,7 @@ export function renderKvInfo(info: StreamInfo): string {
       {
         title: 'Sources Information',
         rows: (sources ?? []).flatMap((source) =>
-          originRows(
-            'Source Bucket',
-            source,
-            sourceStates?.find(
-              ({name, external}) => name === source.name && external?.api === source.external?.api,
-            ),
-          ),
+          originRows('Source Bucket', source, findState(source)),
         ),
       },
       clusterSection(info),

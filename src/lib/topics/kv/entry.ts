@@ -73,7 +73,8 @@ export function entryFromFrame(
   const key = bucket.keyOf(frame.subject)
   if (key === undefined) return undefined
 
-  const headers = frame.headersStart === frame.start ? undefined : decodeHeaders(frame.headers)
+  const hasHeaders = frame.headersStart !== frame.start
+  const headers = hasHeaders ? decodeHeaders(frame.headers) : undefined
   const value = frame.body
   return {
     bucket: bucket.name,
@@ -103,6 +104,7 @@ export function isValue(frame: Frame): boolean {
 }
 
 const LF = 10
+const DIGIT_ZERO = 48
 const OPERATION_HEADER = Buffer.from('KV-Operation')
 const REASON_HEADER = Buffer.from('Nats-Marker-Reason')
 const SIZE_BLOCK_START = Buffer.from('NATS/1.0\r\nNats-Msg-Size: ')
@@ -118,7 +120,7 @@ function readSoleSizeHeader({chunk, headersStart, start}: Frame): number | undef
 
   let size = 0
   for (let i = digitsStart; i < start - HEADERS_END_BYTES; i++) {
-    const digit = chunk[i]! - 48
+    const digit = chunk[i]! - DIGIT_ZERO
     if (digit < 0 || digit > 9) return undefined
     size = 10 * size + digit
   }
@@ -129,7 +131,9 @@ function readSoleSizeHeader({chunk, headersStart, start}: Frame): number | undef
 /** The size of a value in bytes, also if the consumer omits bodies (`headers_only`). */
 export function valueSize(frame: Frame): number {
   // The server replaces an omitted body by a header with its size.
-  if (frame.end > frame.start || frame.headersStart === frame.start) return frame.end - frame.start
+  const bodyBytes = frame.end - frame.start
+  const hasHeaders = frame.headersStart !== frame.start
+  if (bodyBytes > 0 || !hasHeaders) return bodyBytes
   return readSoleSizeHeader(frame) ?? omittedSize(decodeHeaders(frame.headers)) ?? 0
 }
 

@@ -264,8 +264,8 @@ export class BucketImport {
     const {key, isSentAfterConflict} = entry
     const ownRevision = this.ownRevisions.get(key)
     try {
-      // The key need not be looked up if another client has won against the second try, or if the
-      // list has the key. But only a lookup shows whether a repeated message is stored.
+      // The key need not be looked up if the second try has a conflict too, or if `existingKeys`
+      // has it. But only a lookup shows whether a repeated message is stored.
       let isSurelyWrittenByOther = false
       if (!wasRepeated && isSentAfterConflict) {
         isSurelyWrittenByOther = true
@@ -275,7 +275,8 @@ export class BucketImport {
 
       const newest = isSurelyWrittenByOther ? undefined : await newestEntry(this.bucket, key)
       const newestId = newest && getMessageId(newest)
-      if (newestId && newestId === getMessageId(entry)) {
+      const isAlreadyStored = newestId && newestId === getMessageId(entry)
+      if (isAlreadyStored) {
         // The server checks the revision before the ID, so a repeated entry conflicts with itself.
         this.noteStored(entry, newest.revision)
       } else if (
@@ -299,10 +300,9 @@ export class BucketImport {
     if (publisher.full) await publisher.ready()
     if (this.options.signal.aborted) return
 
-    // `sendEntry` has put the expected revision first. The ID must be new, because a replicated
-    // stream also remembers the ID of a message that it has refused.
-    const [, ...others] = entry.headers!
-    const headers = others.map(([name, value]): HeaderList[0] => [
+    // The ID must be new, because a replicated stream also remembers that of a refused message.
+    const [_oldRevisionHeader, ...otherHeaders] = entry.headers!
+    const headers = otherHeaders.map(([name, value]): HeaderList[0] => [
       name,
       name === ID_HEADER ? `${value}.2` : value,
     ])
@@ -346,8 +346,9 @@ export class BucketImport {
     }
 
     if (signal.aborted) throw signal.reason
-    const isPartial = stored + skipped > 0
     if (!failure && refused === 0) return result
+
+    const isPartial = stored + skipped > 0
     if (!failure) {
       throw new CliError(
         `${formatNumber(refused)} of ${countedEntries(refused + stored + skipped)} not stored`,

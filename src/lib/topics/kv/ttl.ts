@@ -7,7 +7,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
-import {NS_PER_SECOND} from '#core/base/units.ts'
+import {NS_PER_MS, NS_PER_SECOND} from '#core/base/units.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeHeaders} from '#core/message/headers.ts'
@@ -50,7 +50,7 @@ function outlasts(bucket: Bucket, {created, headers}: Entry, lifetime: number): 
   if (bucket.info?.config.max_msgs_per_subject === 1) return false
 
   const now = serverClock(bucket.info)
-  const ageNs = Math.max(0, now - created) * 1e6
+  const ageNs = Math.max(0, now - created) * NS_PER_MS
   // `findTtl` reads a header block, not a list.
   const block = encodeHeaders(headers ?? [])
   return getLifetime(bucket, block && findTtl(Buffer.from(block))) - ageNs > lifetime
@@ -100,8 +100,10 @@ export async function putExpiringValue(
 
   const {ttl} = options
   const lifetime = await findNewLifetime(bucketAtStart, ttl)
-  // Without a history, nothing can come back. Without `allow_msg_ttl`, `putValue` throws.
-  if (info && (info.config.max_msgs_per_subject === 1 || !info.config.allow_msg_ttl)) {
+  const keepsNoHistory = info?.config.max_msgs_per_subject === 1
+  const refusesTtl = info !== undefined && !info.config.allow_msg_ttl
+  // In both cases nothing can come back. In the second, `putValue` throws.
+  if (keepsNoHistory || refusesTtl) {
     const revision = await putValue(bucketAtStart, key, value, options)
     warnOfExpiry(bucketAtStart, key, {ttl, lifetime, olderMarkers: []}, reporter)
     return revision

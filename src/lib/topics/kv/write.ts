@@ -148,7 +148,8 @@ async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
   // A long marker TTL gives watchers time to see an expiry. But in a bucket with a history, no key
   // can expire sooner than the marker TTL, so a short one is suggested there.
   const markerTtl = info?.config.max_msgs_per_subject === 1 ? '1h' : '1s'
-  const hint = (await jetstreamHas(api, 'messageTtl').catch(() => true))
+  const mayServerSupportTtl = await jetstreamHas(api, 'messageTtl').catch(() => true)
+  const hint = mayServerSupportTtl
     ? `allow it: ${shellLine`nats kv edit ${name} --marker-ttl ${markerTtl}`}`
     : `that needs nats-server 2.11: update the server, or omit the TTL`
   return new CliError(`bucket ${name} does not allow per-key TTLs`, {hint})
@@ -162,6 +163,9 @@ export async function checkAllowsTtl(bucket: Bucket): Promise<void> {
   if (isKnownToRefuseTtl(bucket)) throw await createNoTtlError(bucket)
 }
 
+/** Rounds nanoseconds up: `2s`. */
+const formatAsWholeSeconds = (ns: Integer) => `${(BigInt(ns) + 999_999_999n) / 1_000_000_000n}s`
+
 async function write(
   bucket: Bucket,
   key: string,
@@ -174,7 +178,7 @@ async function write(
 
   const headers = [...operationHeaders(operation), ...extraHeaders]
   if (expected !== undefined) headers.push(revisionHeader(expected))
-  if (ttl) headers.push(['Nats-TTL', `${(BigInt(ttl) + 999_999_999n) / 1_000_000_000n}s`])
+  if (ttl) headers.push(['Nats-TTL', formatAsWholeSeconds(ttl)])
   // For a mirror or another domain, this differs from the subject under which the key is stored.
   const message = {subject: bucket.targetSubject(key), headers, data}
   const publish = () =>

@@ -139,7 +139,8 @@ export class Copier {
     const message: Receiver['message'] = (frame, delivered) => {
       const entry = entryFromFrame(originals, frame, delivered)!
       lastReadRevision = entry.revision
-      if (entry.revision <= (expired.get(entry.key) ?? 0) || !this.isWorthCopying(entry)) return
+      const hasKeyExpired = entry.revision <= (expired.get(entry.key) ?? 0)
+      if (hasKeyExpired || !this.isWorthCopying(entry)) return
       // The value is only valid during this call.
       queue.push({...entry, value: Buffer.from(entry.value)})
     }
@@ -181,7 +182,10 @@ export class Copier {
     const inFlight = new Map<string, Promise<unknown>>()
     for (const entry of entries) {
       await inFlight.get(entry.key)
-      if (inFlight.size >= CONCURRENCY.messages) await inFlight.values().next().value
+      if (inFlight.size >= CONCURRENCY.messages) {
+        const oldest = inFlight.values().next().value
+        await oldest
+      }
 
       // A failed copy stays in the map, and its error is thrown when it is awaited.
       const copying = this.copyWithRetries(entry).then(() => inFlight.delete(entry.key))
@@ -195,7 +199,7 @@ export class Copier {
   private copyWithRetries(entry: Entry): Promise<void> {
     const {interrupt} = this.context
     interrupt?.throwIfAborted()
-    return retry((attempt) => this.copyOnce(entry, attempt > 1), {
+    return retry((attempt) => this.copyOnce(entry, attempt > 1 ? 'server' : 'memory'), {
       timeout: ELECTION_MS,
       interval: RETRY_MS,
       minAttempts: 2,
@@ -204,11 +208,11 @@ export class Copier {
     })
   }
 
-  /** @param refreshesFirst whether to get the newest entry of the key from the server first */
-  private async copyOnce(entry: Entry, refreshesFirst: boolean): Promise<void> {
+  /** @param newestFrom where to look up the newest entry of the key */
+  private async copyOnce(entry: Entry, newestFrom: 'memory' | 'server'): Promise<void> {
     const {bucket, newestByKey, publisher} = this
     const {key, revision, value} = entry
-    if (refreshesFirst) await this.refreshNewest(entry)
+    if (newestFrom === 'server') await this.refreshNewest(entry)
 
     const current = newestByKey.get(key)
     const isOlderCopy =
@@ -218,7 +222,7 @@ export class Copier {
 
     const {headers, isConditional} = this.chooseHeaders(entry, current?.revision ?? 0)
     // Without the condition, only a new lookup shows that no application has written the key.
-    if (!isConditional && !refreshesFirst) return this.copyOnce(entry, true)
+    if (!isConditional && newestFrom === 'memory') return this.copyOnce(entry, 'server')
 
     while (publisher.full) await publisher.ready()
     const seq = await new Promise<Integer>((resolve, reject) =>

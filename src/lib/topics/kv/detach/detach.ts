@@ -29,6 +29,9 @@ import {type Lifetimes, readLifetimes} from './originals.ts'
 /** A stream counts at least this much for each message, beside its subject, headers and body. */
 const OVERHEAD_BYTES = {memory: 16, file: 30}
 
+/** The revision that the first copy of a key expects. */
+const NEW_KEY_REVISION = 0
+
 const BUCKET_PREFIX = /^\$KV\.[\w-]+\.$/
 
 /** How long an interrupted renaming may take to stop. */
@@ -59,7 +62,8 @@ export async function prepareRenaming(
   const copyBytesByKey = new Map<string, number>()
   const lifetimes = await readLifetimes(originals, context, (entry) => {
     if (!copier.isWorthCopying(entry)) return
-    const headerBytes = encodeHeaders(copier.chooseHeaders(entry, 0).headers)?.length ?? 0
+    const {headers} = copier.chooseHeaders(entry, NEW_KEY_REVISION)
+    const headerBytes = encodeHeaders(headers)?.length ?? 0
     checkValueSize(config, entry, headerBytes + entry.value.length)
     const size = overhead + detached.subject(entry.key).length + headerBytes + entry.value.length
     copyBytesByKey.set(entry.key, (copyBytesByKey.get(entry.key) ?? 0) + size)
@@ -169,7 +173,7 @@ async function copyAndPurge(
 
   // The user is not asked, because only expired and copied entries are purged.
   const announcement = Announcement.forOwnData(detached.stream)
-  let removed: Integer = 0
+  let removedExpired: Integer = 0
   if (lifetimes.needsTtl && !copier.allowsTtl) {
     if (!lifetimesBeforeEdit?.needsTtl) context.reporter.warn(describeTtlChange(name))
     // Once TTLs are enabled, the server removes the expired entries. A second run would then copy
@@ -178,7 +182,8 @@ async function copyAndPurge(
       filter: originals.subject(key),
       seq: plus(revision, 1),
     }))
-    removed = (await purgeSubjects(api, KV, name, requests, announcement)).reduce(plus, 0)
+    const counts = await purgeSubjects(api, KV, name, requests, announcement)
+    removedExpired = counts.reduce(plus, 0)
     await updateConfig(detached, (config) => ({...config, allow_msg_ttl: true}))
     copier.allowsTtl = true
   }
@@ -195,7 +200,7 @@ async function copyAndPurge(
     const {[OLD_PREFIX_KEY]: _, ...metadata} = config.metadata ?? {}
     return {...config, metadata}
   })
-  return {stored: copier.storedCopies, removed: plus(removed, removedOriginals)}
+  return {stored: copier.storedCopies, removed: plus(removedExpired, removedOriginals)}
 }
 
 /** The originals may have come from a replica that is behind, so this asks the leader. */
