@@ -158,23 +158,34 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
   const subjectsOfObjects = new Set(contents.live.map(({meta}) => chunkSubject(bucket, meta.nuid)))
   const orphans: Orphan[] = []
   for (const {name: subject} of subjects.filter(({name}) => !subjectsOfObjects.has(name))) {
-    const orphan: Orphan = {subject, chunks: 0, size: 0, newest: ''}
-    const message: Receiver['message'] = (frame, {time}) => {
-      orphan.chunks++
-      orphan.size += omittedSize(decodeHeaders(frame.headers)) ?? 0
-      orphan.newest = new Date(time).toISOString()
-    }
-
-    // The end is requested again, so that `newest` shows whether the upload is still running.
-    const {end} = await currentEnd(api, stream, reporter)
-    if (end === 0) continue
-
-    const slice = {stream, subjects: [subject], start: {sequence: 1}, end, headersOnly: true}
-    await readSlice(api, slice, {message}, {reporter})
+    const orphan = await measureOrphan(api, stream, subject, reporter)
     if (orphan.chunks > 0) orphans.push(orphan)
   }
 
   return {contents, orphans, now}
+}
+
+/** Reads the headers of the chunks on a subject. `chunks` is 0 if they have been removed. */
+async function measureOrphan(
+  api: JetStreamApi,
+  stream: string,
+  subject: string,
+  reporter: Reporter,
+): Promise<Orphan> {
+  const orphan: Orphan = {subject, chunks: 0, size: 0, newest: ''}
+  const message: Receiver['message'] = (frame, {time}) => {
+    orphan.chunks++
+    orphan.size += omittedSize(decodeHeaders(frame.headers)) ?? 0
+    orphan.newest = new Date(time).toISOString()
+  }
+
+  // This reads up to the present end, so that `newest` shows whether the upload is still running.
+  const {end} = await currentEnd(api, stream, reporter)
+  if (end === 0) return orphan
+
+  const slice = {stream, subjects: [subject], start: {sequence: 1}, end, headersOnly: true}
+  await readSlice(api, slice, {message}, {reporter})
+  return orphan
 }
 
 /** Whether the objects account for all chunk subjects (`total`) and messages of the stream. */

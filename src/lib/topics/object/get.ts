@@ -32,6 +32,7 @@ import {
 /** Maximum number of downloads if the object is replaced during each one. */
 const MAX_ATTEMPTS = 3
 const {O_CREAT, O_RDWR} = constants
+const NEW_FILE_MODE = 0o666
 const READ_BYTES = 1024 * 1024
 
 type GetOptions = {
@@ -135,16 +136,8 @@ async function downloadViaTemporaryFile(
   const path = await realpath(target.path).catch(() => target.path)
   // Checks the nuid, which becomes part of a file name.
   getCheckedChunkSubject(meta)
-  const draft = chooseDraft(path, 0o666)
-  // If only the file itself can be written, the draft is in the system's temporary folder.
-  const isFolderWritable = dirname(draft.path) === dirname(path)
-  if (resume && !isFolderWritable) {
-    hooks.reporter.inform(`--continue has no effect: ${dirname(path)} is read-only`)
-  }
-  const partFile =
-    resume && isFolderWritable && meta.nuid
-      ? new PartFile(path, meta.nuid, hooks.reporter)
-      : undefined
+  const draft = chooseDraft(path, NEW_FILE_MODE)
+  const partFile = resume ? choosePartFile(path, draft.path, meta, hooks) : undefined
   const temporaryPath = partFile?.path ?? draft.path
 
   // A signal can end the program without running `catch`.
@@ -193,6 +186,21 @@ async function downloadViaTemporaryFile(
   } finally {
     process.removeListener('exit', onExit)
   }
+}
+
+/** The file for --continue; undefined if the folder is read-only, or the object has no nuid. */
+function choosePartFile(
+  path: string,
+  draftPath: string,
+  {nuid}: ObjectMeta,
+  {reporter}: ReadHooks,
+) {
+  // `chooseDraft` selects another folder only if that of the target is read-only.
+  if (dirname(draftPath) !== dirname(path)) {
+    reporter.inform(`--continue has no effect: ${dirname(path)} is read-only`)
+    return undefined
+  }
+  return nuid ? new PartFile(path, nuid, reporter) : undefined
 }
 
 /** Finds where a partial download continues, and hashes it up to there; undefined if empty. */

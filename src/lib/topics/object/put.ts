@@ -115,7 +115,8 @@ export async function putObject(
 
 /** A pipe is also empty if the program that writes to it has failed. */
 function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, reporter: Reporter): void {
-  if (meta.size > 0 || source.size !== undefined || source.what === '/dev/null') return
+  const isPipe = source.size === undefined && source.what !== '/dev/null'
+  if (meta.size > 0 || !isPipe) return
   reporter.warn(
     `${source.what} was empty, so the object ${meta.bucket} > ${meta.name} is empty; name an empty file to avoid this warning`,
   )
@@ -148,7 +149,7 @@ async function putOnce(
     if (error instanceof UnknownCommitError || !sender.mayHaveStored()) throw error
 
     const outcome = await removeFailedUpload(api, sender, {bucket, subject}, hooks)
-    if (outcome === 'retry later') leftoverSubjects.add(subject)
+    if (outcome === 'failed') leftoverSubjects.add(subject)
     throw error
   } finally {
     sender.close()
@@ -167,7 +168,7 @@ async function removeFailedUpload(
   sender: ChunkSender,
   {bucket, subject}: {bucket: string; subject: string},
   {announcement, signal, reporter}: PutHooks,
-): Promise<'done' | 'retry later'> {
+): Promise<'requested' | 'failed'> {
   const timeoutMs = signal.aborted ? INTERRUPTED_TIMEOUT_MS : api.timeout
   const areAllAnswered = await sender.settle(timeoutMs)
   try {
@@ -180,11 +181,11 @@ async function removeFailedUpload(
       const hint = suggestRemoval(bucket, subject)
       reporter.inform(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
     }
-    return 'done'
+    return 'requested'
   } catch (failure) {
     const {message, hint} = failure as CliError
     reporter.inform(`${message}; ${hint}`)
-    return 'retry later'
+    return 'failed'
   }
 }
 

@@ -58,7 +58,7 @@ export async function readObject(
   stored: StoredMeta,
   sink: ChunkSink,
   {ignoreDigest, resumed}: {ignoreDigest?: boolean; resumed?: Resumed},
-  {signal, reporter, progress = () => {}}: ReadHooks,
+  {signal, reporter, progress: onProgress = () => {}}: ReadHooks,
 ): Promise<void> {
   const {meta} = stored
   const hash = resumed?.hash ?? createHash('sha256')
@@ -74,7 +74,7 @@ export async function readObject(
       return shouldStop
     },
     // Called after each read of the socket, not for each chunk of the object.
-    chunk: () => progress(size),
+    chunk: () => onProgress(size),
     get busy() {
       return sink.busy
     },
@@ -113,7 +113,8 @@ export async function findResumePoint(
   const complete: ReadProgress = {size: 0, chunks: 0, sequence: 0}
   const message: Receiver['message'] = (frame, {sequence}) => {
     const chunkSize = omittedSize(decodeHeaders(frame.headers))
-    if (chunkSize === undefined || complete.size + chunkSize > availableBytes) return true
+    const isAvailable = chunkSize !== undefined && complete.size + chunkSize <= availableBytes
+    if (!isAvailable) return true
     complete.size += chunkSize
     complete.chunks++
     complete.sequence = sequence
