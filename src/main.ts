@@ -1,5 +1,6 @@
-// `start` is the entry of the process, and `main` runs one line inside of it, for `nats shell`.
-// argv.ts finds what a line asks for, and this file loads only the code for that request.
+// `start` runs the command line of the process. `main` runs a further line in the same process, for
+// `nats shell`. argv.ts turns a line into a `Request`, such as to run a command or to show help,
+// and this file loads only the code for that request.
 // `VERSION` and `EXECUTABLE` are constants that the build inserts (globals.d.ts).
 import {chooseExitCode, type Ending} from '#core/base/compat.ts'
 import {describeError, ExitCode} from '#core/base/errors.ts'
@@ -31,7 +32,8 @@ import {readCommandIndex} from './loading/read-index.ts'
  */
 export const load = loadByName as Load
 
-let index: Index | undefined
+/** The commands and topics. The first line that needs them reads them from a file of the build. */
+let commandIndex: Index | undefined
 
 /** Runs the command line of this process, and ends it. */
 export async function start(): Promise<void> {
@@ -59,9 +61,10 @@ export async function main(argv: string[], session?: ShellSession): Promise<numb
   return chooseExitCode(toEnding(await runLine(argv, session)))
 }
 
-const toEnding = (ending: Ending | number): Ending =>
-  typeof ending === 'number' ? {exitCode: ending} : ending
+const toEnding = (endingOrExitCode: Ending | number): Ending =>
+  typeof endingOrExitCode === 'number' ? {exitCode: endingOrExitCode} : endingOrExitCode
 
+/** Reports errors itself. Returns how a command or plugin has ended, or else just an exit code. */
 async function runLine(argv: string[], session?: ShellSession): Promise<Ending | number> {
   try {
     if (argv.length === 1 && argv[0] === '--version') return await showVersion(argv)
@@ -71,11 +74,11 @@ async function runLine(argv: string[], session?: ShellSession): Promise<Ending |
     const [, shell] = /^--completion-script-(bash|zsh)$/.exec(argv[0] ?? '') ?? []
     if (shell) return await runLine(['completion', shell])
 
-    index ??= readCommandIndex(readBuildFile)
-    const request = await findRequest(argv, index)
-    if ('id' in request) await warnOfHiddenPlugin(request.id, index)
+    commandIndex ??= readCommandIndex(readBuildFile)
+    const request = await interpretWithHiddenPlugins(argv, commandIndex)
+    if ('id' in request) await warnOfHiddenPlugin(request.id, commandIndex)
 
-    return await perform(request, argv, index, session)
+    return await perform(request, argv, commandIndex, session)
   } catch (error) {
     // A word that is neither a command nor a plugin may be a synonym of a command. If the search
     // for one fails, the original error is reported.
@@ -108,6 +111,8 @@ async function perform(
       const {runPlugin} = await load('plugins')
       const ending = await runPlugin(request.argv, request.leading, index.root)
       if (ending) return ending
+
+      // There is no such plugin.
       const [name, ...flags] = request.argv
       // The word `version` shows the version only if no plugin has that name.
       if (name === 'version' && flags.every(isJsonFlag)) return showVersion(argv)
@@ -150,15 +155,15 @@ async function runCommand(
 
 /** The line with a command in place of its synonym, if that command only reads. */
 async function replaceSynonym(argv: string[], error: unknown): Promise<string[] | undefined> {
-  if (!index || !(error instanceof UnknownCommand)) return undefined
-  return (await load('help')).replaceSynonym(argv, error, index, readBuildFile)
+  if (!commandIndex || !(error instanceof UnknownCommand)) return undefined
+  return (await load('help')).replaceSynonym(argv, error, commandIndex, readBuildFile)
 }
 
 /**
  * Like `interpret`, and also finds hidden plugins. A plugin is hidden if a later version of this
  * program added a topic with its name. It still gets the lines that name no command of the topic.
  */
-async function findRequest(argv: string[], index: Index): Promise<Request> {
+async function interpretWithHiddenPlugins(argv: string[], index: Index): Promise<Request> {
   const findHiddenPlugin = async (): Promise<Request | undefined> => {
     const line = readAsPlugin(argv, index)
     const [name = ''] = line.argv
@@ -201,8 +206,8 @@ async function reportError(error: unknown): Promise<number> {
     const {OutputClosed, endOutput, printError} = await load('stdout')
     if (error instanceof OutputClosed) return ExitCode.Done
 
-    if (index && (error instanceof UnknownCommand || error instanceof UnknownLeadingFlag)) {
-      described.hint = (await load('help')).suggest(error, index) ?? error.hint
+    if (commandIndex && (error instanceof UnknownCommand || error instanceof UnknownLeadingFlag)) {
+      described.hint = (await load('help')).suggest(error, commandIndex) ?? error.hint
     }
     await printError(described)
     await endOutput()

@@ -92,17 +92,19 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       )
     }
 
-    if (markers) return this.removeMarkers(bucket, flags)
-    if (orphans) return this.removeOrphans(bucket, flags, olderThan ?? ABANDONED_UPLOAD_MS)
+    if (markers) return this.confirmAndRemoveMarkers(bucket, flags)
+    if (orphans) {
+      return this.confirmAndRemoveOrphans(bucket, flags, olderThan ?? ABANDONED_UPLOAD_MS)
+    }
 
     if (meansWholeBucket(args.file, flags)) {
       const api = await this.jetstream()
       const {changes, reporter} = this
-      const composeQuestion = () => this.composeQuestion(api, bucket)
+      const composeQuestion = () => this.composeBucketQuestion(api, bucket)
       return deleteBucket(api, OBJECT, bucket, flags, {changes, reporter, composeQuestion})
     }
 
-    return this.removeOne(bucket, args.file, flags)
+    return this.confirmAndRemoveObject(bucket, args.file, flags)
   }
 
   private confirmLossInBucket(
@@ -113,25 +115,25 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return this.changes.confirmLoss({...plan, streams: [toStreamName(OBJECT, bucket)]}, flags)
   }
 
-  private async composeQuestion(api: JetStreamApi, bucket: string): Promise<string> {
+  private async composeBucketQuestion(api: JetStreamApi, bucket: string): Promise<string> {
     const contents = await api.optional((api) => readContents(api, bucket, this.reporter))
     const count = contents ? ` (${counted(contents.live.length, 'object')})` : ''
     return `Delete bucket ${bucket} and all its files${count}?`
   }
 
-  private async removeOne(
+  private async confirmAndRemoveObject(
     bucket: string,
     name: string,
     flags: FlagValues<typeof confirmationFlags>,
   ) {
     const api = await this.jetstream()
-    const before = await findMeta(api, bucket, name)
+    const stored = await findMeta(api, bucket, name)
     const effect = `remove ${bucket} > ${name}`
     if (flags['dry-run']) return this.changes.preview(effect, {bucket, name, deleted: true})
-    const question = `Delete ${bytes(before.meta.size)} byte file ${bucket} > ${name}?`
+    const question = `Delete ${bytes(stored.meta.size)} byte file ${bucket} > ${name}?`
     const announcement = await this.confirmLossInBucket(bucket, {effect, question}, flags)
 
-    const {revision} = await removeObject(api, bucket, before, announcement)
+    const {revision} = await removeObject(api, bucket, stored, announcement)
 
     // A terminal shows this line last, after the information about the bucket.
     this.changes.concludeDeletion(`Removed ${bucket} > ${name}`)
@@ -144,7 +146,10 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return {bucket, name, revision, deleted: true}
   }
 
-  private async removeMarkers(bucket: string, flags: FlagValues<typeof confirmationFlags>) {
+  private async confirmAndRemoveMarkers(
+    bucket: string,
+    flags: FlagValues<typeof confirmationFlags>,
+  ) {
     const api = await this.jetstream()
     const {deleted} = await readContents(api, bucket, this.reporter)
     const effect = `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`
@@ -160,21 +165,21 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return {bucket, markers: removed}
   }
 
-  private async removeOrphans(
+  private async confirmAndRemoveOrphans(
     bucket: string,
     flags: FlagValues<typeof confirmationFlags>,
-    age: number,
+    minAgeMs: number,
   ) {
     const api = await this.jetstream()
     const {contents, orphans, now} = await findOrphanedChunks(api, bucket, this.reporter)
     // Any chunks could belong to an object whose metadata cannot be read.
     throwIfBrokenMetadata(bucket, contents)
-    const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= now - age)
+    const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= now - minAgeMs)
 
-    const recent = orphans.length - abandoned.length
-    if (recent > 0) {
+    const recentCount = orphans.length - abandoned.length
+    if (recentCount > 0) {
       this.notice(
-        `Kept ${counted(recent, 'upload')} that may be in progress: the newest chunk is less than ${goDuration(age)} old (--older-than)`,
+        `Kept ${counted(recentCount, 'upload')} that may be in progress: the newest chunk is less than ${goDuration(minAgeMs)} old (--older-than)`,
       )
     }
 

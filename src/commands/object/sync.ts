@@ -66,7 +66,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
   /** One line per object. */
   async run() {
     const {args, flags} = await this.parse(ObjectSync)
-    // The work is completed even if the reader of stdout exits.
+    // From here on, the command completes its work even if the reader of stdout exits.
     this.changes.begin()
     const {down, 'dry-run': isDry} = flags
     const bucket = args.bucket
@@ -86,14 +86,14 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     // and fails at the end.
     if (!down) throwIfBrokenMetadata(bucket, contents)
 
-    const plan = await this.compare(api, contents, {folder, isExcluded}, flags)
-    const noun = down ? 'file' : 'object'
-    const place = down ? folder : `bucket ${bucket}`
+    const plan = await this.planSync(api, contents, {folder, isExcluded}, flags)
+    const targetNoun = down ? 'file' : 'object'
+    const target = down ? folder : `bucket ${bucket}`
 
-    const done: SyncAction[] = []
+    const succeeded: SyncAction[] = []
     const errors: unknown[] = []
     const report = (action: SyncAction, error?: unknown) => {
-      if (error === undefined) done.push(action)
+      if (error === undefined) succeeded.push(action)
       else errors.push(error)
       this.reportAction(action, error, {bucket, isDry})
     }
@@ -101,9 +101,9 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     if (isDry) {
       await reportDryRun(api, bucket, plan.actions, {down, report})
     } else {
-      const questionFields = this.showDeletions(plan, noun, place, flags)
+      const questionFields = this.showDeletions(plan, targetNoun, target, flags)
       const change = {
-        effect: `synchronize ${place}`,
+        effect: `synchronize ${target}`,
         streams: [toStreamName(OBJECT, bucket)],
         ...questionFields,
       }
@@ -114,15 +114,17 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
         signal,
         reporter,
         onDone: report,
-        onDoneAlready: () => plan.unchanged++,
+        onDoneByAnother: () => plan.unchanged++,
       })
 
-      const deleted = done.filter(({action}) => action === 'delete').length
-      if (deleted > 0) this.changes.reportDeletion(`Deleted ${counted(deleted, noun)} in ${place}`)
+      const deleted = succeeded.filter(({action}) => action === 'delete').length
+      if (deleted > 0) {
+        this.changes.reportDeletion(`Deleted ${counted(deleted, targetNoun)} in ${target}`)
+      }
     }
 
     const failed = errors.length
-    this.log(summarizeSync(done, {failed, unchanged: plan.unchanged, isDry, down}))
+    this.log(summarizeSync(succeeded, {failed, unchanged: plan.unchanged, isDry, down}))
     throwIfBrokenMetadata(bucket, contents)
     if (failed > 0) {
       throw new CliError(`${failed} of ${plan.actions.length} failed`, {
@@ -134,7 +136,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
   }
 
   /** Compares the folder with the bucket. A real download also removes abandoned partial files. */
-  private async compare(
+  private async planSync(
     api: JetStreamApi,
     contents: Contents,
     {folder, isExcluded}: {folder: string; isExcluded: ReturnType<typeof compileExcludes>},
@@ -198,8 +200,8 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
    */
   private showDeletions(
     {actions, unchanged}: SyncPlan,
-    noun: string,
-    place: string,
+    targetNoun: string,
+    target: string,
     flags: LossFlags & {exclude?: string[]},
   ): Pick<LossPlan, 'question' | 'asks'> {
     const deletions = actions.filter(({action}) => action === 'delete')
@@ -215,13 +217,13 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     if (deletesEverything) {
       const except = flags.exclude ? ' (apart from what is excluded)' : ''
       return {
-        question: `Delete everything in ${place}, as the other side is empty${except}?`,
+        question: `Delete everything in ${target}, as the other side is empty${except}?`,
         asks,
       }
     }
 
     return {
-      question: `Delete ${counted(deletions.length, noun)} in ${place}?`,
+      question: `Delete ${counted(deletions.length, targetNoun)} in ${target}?`,
       asks,
     }
   }

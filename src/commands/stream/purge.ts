@@ -36,12 +36,12 @@ import {renderSelected} from '#topics/stream/selected.ts'
 /** A time that another machine has just printed may be this far ahead of the server's clock. */
 const CLOCK_TOLERANCE_MS = 60_000
 
-type Options = FlagValues<typeof StreamPurge.flags>
+type PurgeFlags = FlagValues<typeof StreamPurge.flags>
 /**
  * `count` is the number of selected messages. It is 0 if they were not counted, but is then not
  * used: --force shows no question, and a dry run always counts.
  */
-type Plan = {info: StreamInfo; selection: PurgeSelection; count: Integer}
+type PurgePlan = {info: StreamInfo; selection: PurgeSelection; count: Integer}
 type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
 
 export default class StreamPurge extends BulkCommand {
@@ -72,17 +72,19 @@ export default class StreamPurge extends BulkCommand {
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Purged | Purged[]> {
     const {args, flags} = await this.parse(StreamPurge)
-    const words = args.stream ?? []
-    refuseForcedWildcard(words, flags)
+    const namesOrPatterns = args.stream ?? []
+    refuseForcedWildcard(namesOrPatterns, flags)
     if (flags.subject !== undefined) checkSubject(flags.subject, '--subject', {wildcards: true})
     const api = await this.jetstream()
 
-    const isBulk = await selectsMultipleStreams(api, words)
-    return isBulk ? this.purgeSeveral(api, words, flags) : this.purgeOne(api, words[0], flags)
+    const isBulk = await selectsMultipleStreams(api, namesOrPatterns)
+    return isBulk
+      ? this.purgeSeveral(api, namesOrPatterns, flags)
+      : this.purgeOne(api, namesOrPatterns[0], flags)
   }
 
-  private async purgeOne(api: JetStreamApi, given: string | undefined, flags: Options) {
-    const info = await streamInfo(api, await pickStream(api, given, pickOptions(flags)))
+  private async purgeOne(api: JetStreamApi, givenName: string | undefined, flags: PurgeFlags) {
+    const info = await streamInfo(api, await pickStream(api, givenName, pickOptions(flags)))
     const {name} = info.config
     this.warnOfFutureTime(flags, info)
     // Counting can take long, and --force does not show the number.
@@ -106,8 +108,11 @@ export default class StreamPurge extends BulkCommand {
     )
   }
 
-  private async purgeSeveral(api: JetStreamApi, words: string[], flags: Options) {
-    const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
+  private async purgeSeveral(api: JetStreamApi, namesOrPatterns: string[], flags: PurgeFlags) {
+    const streams = await selectStreams(api, namesOrPatterns, {
+      all: flags.all,
+      reporter: this.reporter,
+    })
     this.warnOfFutureTime(flags, streams[0])
     const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) =>
       this.planPurge(api, info, flags, {isCounted: true}),
@@ -137,9 +142,9 @@ export default class StreamPurge extends BulkCommand {
   private async planPurge(
     api: JetStreamApi,
     info: StreamInfo,
-    flags: Options,
+    flags: PurgeFlags,
     {isCounted}: {isCounted: boolean},
-  ): Promise<Plan> {
+  ): Promise<PurgePlan> {
     const {subject: filter, before, keep} = flags
     // Refuse before the user is asked, or in a dry run. Otherwise the server refuses by itself.
     if (isCounted) checkDeletable([info.config], 'deny_purge')
@@ -157,7 +162,7 @@ export default class StreamPurge extends BulkCommand {
     return {info, selection: await correctSelection(api, info, selection), count}
   }
 
-  private warnOfFutureTime({before}: Options, info: StreamInfo | undefined) {
+  private warnOfFutureTime({before}: PurgeFlags, info: StreamInfo | undefined) {
     // An age (`2h`) is always in the past.
     if (!before || !('time' in before) || before.age !== undefined) return
     if (before.time > serverClock(info) + CLOCK_TOLERANCE_MS) {
@@ -181,8 +186,8 @@ export default class StreamPurge extends BulkCommand {
 /** Returns the number of deleted messages. */
 async function purge(
   api: JetStreamApi,
-  {info, selection}: Plan,
-  {force}: Options,
+  {info, selection}: PurgePlan,
+  {force}: PurgeFlags,
   announcement: Announcement,
 ): Promise<Integer> {
   const {name} = info.config

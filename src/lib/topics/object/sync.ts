@@ -1,3 +1,6 @@
+// `object sync` works in two steps. `planUpload` or `planDownload` compares the files of a folder
+// with the objects of a bucket, and lists the actions that make both equal. `performActions` then
+// performs them. A transfer that cannot be planned stays in the list, and is reported as failed.
 import {createHash} from 'node:crypto'
 import {createReadStream, lstatSync, type Stats} from 'node:fs'
 import {readdir, rm, rmdir} from 'node:fs/promises'
@@ -163,24 +166,21 @@ export async function planDownload(
   // Names of the same file, such as `a` and `A` on macOS, have the same `fileKey`.
   const filesByKey = new Map([...files].map(([name, file]) => [fileKey(name), file]))
 
-  /**
-   * The object for each file. On some systems, several names refer to one file; then the first
-   * object gets it.
-   */
-  const owners = new Map<string, string>()
+  /** The object that gets each file. If several names refer to one file, it is the first. */
+  const objectNamesByKey = new Map<string, string>()
   for (const [name, stored] of objects) {
     if (stored.meta.deleted) continue
 
     const key = fileKey(name)
     try {
-      const owner = owners.get(key)
-      if (owner !== undefined) {
+      const earlierName = objectNamesByKey.get(key)
+      if (earlierName !== undefined) {
         throw new UnusableNameError(
-          `${quote(name)} and ${quote(owner)} are the same file on this system`,
+          `${quote(name)} and ${quote(earlierName)} are the same file on this system`,
         )
       }
 
-      owners.set(key, name)
+      objectNamesByKey.set(key, name)
       const {path} = locateInFolder(folder, name)
       const source = stored.meta.options?.link
         ? await findObject(api, stored.meta.bucket, name)
@@ -199,7 +199,7 @@ export async function planDownload(
 
   if (!deleting) return plan
   for (const [name, {path: file, size, modified}] of files) {
-    if (!owners.has(fileKey(name))) {
+    if (!objectNamesByKey.has(fileKey(name))) {
       plan.actions.push({action: 'delete', name, size, file, modified})
     }
   }
@@ -224,10 +224,10 @@ type SyncHooks = {
   reporter: Reporter
   /** Reports each action, with the error if it failed. */
   onDone(action: SyncAction, error?: unknown): void
-  /** Called instead if somebody else has done the same meanwhile. */
-  onDoneAlready?(): void
+  /** Called instead of `onDone` if another client has done the same meanwhile. */
+  onDoneByAnother?(): void
 }
-type Sides = {folder: string; bucket: string}
+type FolderAndBucket = {folder: string; bucket: string}
 
 /**
  * Performs the planned actions, several at a time. If one fails, the others continue.
@@ -236,7 +236,7 @@ type Sides = {folder: string; bucket: string}
  */
 export async function performActions(
   api: JetStreamApi,
-  sides: Sides,
+  folderAndBucket: FolderAndBucket,
   actions: SyncAction[],
   hooks: SyncHooks,
 ): Promise<void> {
@@ -246,22 +246,26 @@ export async function performActions(
     if (hooks.signal.aborted || fatalError) return
     try {
       if ('problem' in action) throw action.problem
-      await performAction(api, sides, action, hooks)
+      await performAction(api, folderAndBucket, action, hooks)
       hooks.onDone(action)
     } catch (error) {
-      if (hooks.signal.aborted || api.connection.isClosed()) fatalError ??= error
-      else if (await isDoneAlready(api, sides, action, error)) hooks.onDoneAlready?.()
-      else hooks.onDone(action, error)
+      if (hooks.signal.aborted || api.connection.isClosed()) {
+        fatalError ??= error
+      } else if (await wasDoneByAnother(api, folderAndBucket, action, error)) {
+        hooks.onDoneByAnother?.()
+      } else {
+        hooks.onDone(action, error)
+      }
     }
   })
   if (fatalError) throw fatalError
   hooks.signal.throwIfAborted()
 }
 
-/** Whether an action has failed only because another client has done the same. */
-async function isDoneAlready(
+/** Whether an action has failed only because another client has done the same meanwhile. */
+async function wasDoneByAnother(
   api: JetStreamApi,
-  {bucket}: Sides,
+  {bucket}: FolderAndBucket,
   action: SyncAction,
   error: unknown,
 ) {
@@ -269,10 +273,13 @@ async function isDoneAlready(
   if (isFileDeletion) return isMissing(error)
   if ((error as CliError).exitCode !== ExitCode.Conflict || 'problem' in action) return false
   try {
-    const now = await findStored(api, bucket, action.name)
-    if (!now?.meta) return false
-    if (action.action === 'delete') return now.meta.deleted === true
-    return await hasSameContent({...now, meta: now.meta}, {path: action.file, size: action.size})
+    const current = await findStored(api, bucket, action.name)
+    if (!current?.meta) return false
+    if (action.action === 'delete') return current.meta.deleted === true
+    return await hasSameContent(
+      {...current, meta: current.meta},
+      {path: action.file, size: action.size},
+    )
   } catch {
     return false
   }
@@ -280,7 +287,7 @@ async function isDoneAlready(
 
 async function performAction(
   api: JetStreamApi,
-  {folder, bucket}: Sides,
+  {folder, bucket}: FolderAndBucket,
   planned: PossibleAction,
   {announcement, signal, reporter}: SyncHooks,
 ) {

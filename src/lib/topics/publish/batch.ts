@@ -11,13 +11,13 @@ import {openStdin} from '#core/message/stdin.ts'
 import {Refusals, type Unit} from './refusals.ts'
 
 /** How long to wait for acknowledgements after an interruption. */
-export const LAST_WAIT_MS = 800
+export const WAIT_AFTER_INTERRUPT_MS = 800
 
 /** Up to this size, the whole input is read before the batch starts. */
 const MAX_MESSAGES_AHEAD = 1000
 const MAX_BYTES_AHEAD = 64 * 2 ** 20
 
-const COMMIT: HeaderList = [['Nats-Batch-Commit', '1']]
+const COMMIT_HEADERS: HeaderList = [['Nats-Batch-Commit', '1']]
 /** A recorded message may have these headers of an earlier batch. */
 const BATCH_HEADER = /^Nats-Batch-(Id|Sequence|Commit)$/i
 /** Only the first message of a batch may have this header. */
@@ -49,25 +49,25 @@ class AtomicBatch {
   private readonly options: BatchOptions
   private readonly refusals: Refusals
   private readonly publisher: StreamPublisher<NumberedOutgoing>
-  /** Aborted by an interrupt, or by the first refusal. */
-  private readonly ended: AbortSignal
-  private sent = 0
+
+  private readonly interruptedOrRefused: AbortSignal
+  private sentCount = 0
   private isCommitSent = false
-  /** The answer to the commit. Those to other messages are empty. */
-  private ack: PubAck | undefined
+  /** Only the commit gets an acknowledgement. The answers to the other messages are empty. */
+  private commitAck: PubAck | undefined
 
   constructor(api: JetStreamApi, options: BatchOptions) {
     const refused = new AbortController()
     this.api = api
     this.options = options
     this.refusals = new Refusals(options.unit)
-    this.ended = AbortSignal.any([options.signal, refused.signal])
+    this.interruptedOrRefused = AbortSignal.any([options.signal, refused.signal])
     this.publisher = new StreamPublisher(api, {
       // Only the first message can be sent again: a server with too many batches refuses it.
-      retry: () => this.sent <= 1,
-      signal: this.ended,
+      retry: () => this.sentCount <= 1,
+      signal: this.interruptedOrRefused,
       onStored: (_item, ack) => {
-        this.ack = ack
+        this.commitAck = ack
       },
       onRefused: ({number}, error) => {
         this.refusals.add(number, error)
@@ -81,25 +81,28 @@ class AtomicBatch {
       const last = await this.sendAllButLast()
       await this.commit(last)
     } catch (error) {
-      if (!this.ended.aborted) throw toBatchError(error)
+      if (!this.interruptedOrRefused.aborted) throw toBatchError(error)
     } finally {
       this.publisher.close()
     }
 
-    const {id, ack, refusals} = this
+    const {id, commitAck, refusals} = this
     this.options.signal.throwIfAborted()
     // After a refusal, 0 messages of a batch are stored.
     if (refusals.count > 0) throw toBatchError(refusals.createStoppedError(0), this.isCommitSent)
-    if (!ack) {
+    if (!commitAck) {
       throw new CliError(`batch ${id} may or may not be stored: the answer to its commit is empty`)
     }
-    return {id, messages: this.sent, ack}
+    return {id, messages: this.sentCount, ack: commitAck}
   }
 
-  /** Returns the last message. */
+  /** Returns the last message, which `commit` sends. */
   private async sendAllButLast(): Promise<NumberedOutgoing> {
     const {max_payload: maxPayload} = getServerInfo(this.api.connection)
-    const input = this.options.composer.readBodies(() => openStdin(this.ended), maxPayload)
+    const input = this.options.composer.readBodies(
+      () => openStdin(this.interruptedOrRefused),
+      maxPayload,
+    )
     let last: NumberedOutgoing | undefined
     for await (const message of readAhead(input, this.options)) {
       if (last) await this.send(last)
@@ -113,30 +116,30 @@ class AtomicBatch {
   private async commit(last: NumberedOutgoing): Promise<void> {
     const {publisher} = this
     await publisher.answeredAll()
-    if (!this.ended.aborted) {
+    if (!this.interruptedOrRefused.aborted) {
       this.isCommitSent = true
-      await this.send(last, COMMIT)
+      await this.send(last, COMMIT_HEADERS)
     }
 
-    // An interrupt ends the first wait at once. The second ignores it, and has a time limit.
+    // An interrupt ends `answeredAll` at once, unless it gets a time limit.
     await publisher.answeredAll()
-    if (this.options.signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
+    if (this.options.signal.aborted) await publisher.answeredAll(WAIT_AFTER_INTERRUPT_MS)
   }
 
   private async send(item: NumberedOutgoing, extraHeaders: HeaderList = []): Promise<void> {
     const {publisher, options} = this
     if (publisher.full) await publisher.ready()
-    if (this.ended.aborted) return
+    if (this.interruptedOrRefused.aborted) return
 
-    const isFirst = this.sent === 0
+    const isFirst = this.sentCount === 0
     const ownHeaders = (options.addHeaders(item.headers) ?? []).filter(
       ([name]) => !BATCH_HEADER.test(name) && (isFirst || !FIRST_ONLY_HEADER.test(name)),
     )
-    this.sent++
+    this.sentCount++
     const headers: HeaderList = [
       ...ownHeaders,
       ['Nats-Batch-Id', this.id],
-      ['Nats-Batch-Sequence', String(this.sent)],
+      ['Nats-Batch-Sequence', String(this.sentCount)],
       ...extraHeaders,
     ]
     publisher.send({...item, headers})
@@ -157,22 +160,22 @@ async function* readAhead(
   input: ReturnType<Composer['readBodies']>,
   {composer, count}: BatchOptions,
 ) {
-  let kept: NumberedOutgoing[] = []
-  let bytes = 0
-  let isSending = false
+  let heldBack: NumberedOutgoing[] = []
+  let bytesRead = 0
+  let hasExceededLimit = false
 
   for await (const bodies of input) {
     for (const message of composer.createMessages(bodies, count)) {
-      kept.push(message)
-      bytes += message.data.length
-      isSending ||= kept.length > MAX_MESSAGES_AHEAD || bytes > MAX_BYTES_AHEAD
-      if (!isSending) continue
-      yield* kept
-      kept = []
+      heldBack.push(message)
+      bytesRead += message.data.length
+      hasExceededLimit ||= heldBack.length > MAX_MESSAGES_AHEAD || bytesRead > MAX_BYTES_AHEAD
+      if (!hasExceededLimit) continue
+      yield* heldBack
+      heldBack = []
     }
   }
 
-  yield* kept
+  yield* heldBack
 }
 
 /** The error of a batch. Nothing is stored, unless only the response to the commit is missing. */
@@ -185,7 +188,8 @@ function toBatchError(error: unknown, isCommitSent = false): unknown {
     return new CliError(`the outcome of the batch is unknown: ${cause.message}`, {exitCode, cause})
   }
 
-  // Without a commit the outcome is known. `why` is the message without "may or may not be stored".
+  // Without a commit, nothing is stored. So the text of the cause, which says "may or may not be
+  // stored", is replaced with its bare reason.
   const message = isOutcomeUnknown ? error.message.replace(cause.message, cause.why) : error.message
   return new CliError(`${message}; no message of the batch was stored`, {
     exitCode,

@@ -47,14 +47,19 @@ const scheduleFlags = {
 
 export type ScheduleFlags = FlagValues<typeof scheduleFlags>
 
-const NAMES = Object.keys(scheduleFlags) as (keyof ScheduleFlags)[]
-const WHEN = ['schedule-at', 'schedule-after', 'schedule-every', 'schedule-cron'] as const
+const SCHEDULE_FLAG_NAMES = Object.keys(scheduleFlags) as (keyof ScheduleFlags)[]
+const TIMING_FLAG_NAMES = [
+  'schedule-at',
+  'schedule-after',
+  'schedule-every',
+  'schedule-cron',
+] as const
 
 export const isScheduled = (flags: ScheduleFlags): boolean =>
-  NAMES.some((name) => flags[name] !== undefined)
+  SCHEDULE_FLAG_NAMES.some((name) => flags[name] !== undefined)
 
-/** @param given headers of -H, which can replace flags */
-function checkSchedule(flags: ScheduleFlags, given: HeaderList): void {
+/** @param userHeaders those of -H, which can give the timing and the target in place of flags */
+function checkSchedule(flags: ScheduleFlags, userHeaders: HeaderList): void {
   // The text of the Go client, which scripts may match.
   if (
     flags['schedule-every'] !== undefined &&
@@ -69,23 +74,27 @@ function checkSchedule(flags: ScheduleFlags, given: HeaderList): void {
 
   if (!isScheduled(flags)) return
 
-  const headers = withSchedule(given, flags, 0)
+  // Only the names of the headers matter here, so the current time does not.
+  const headers = withSchedule(userHeaders, flags, 0)
   const has = (header: string) => headers.some(([name]) => name === header)
-  const first = NAMES.find((name) => flags[name] !== undefined)
+  const givenFlag = SCHEDULE_FLAG_NAMES.find((name) => flags[name] !== undefined)
   if (!has('Nats-Schedule')) {
     throw new UsageError(
-      `--${first} needs a time`,
-      `add one of ${WHEN.map((name) => `--${name}`).join(', ')}`,
+      `--${givenFlag} needs a time`,
+      `add one of ${TIMING_FLAG_NAMES.map((name) => `--${name}`).join(', ')}`,
     )
   }
   if (!has('Nats-Schedule-Target')) {
-    throw new UsageError(`--${first} needs a subject to publish to`, 'add --schedule-dest SUBJECT')
+    throw new UsageError(
+      `--${givenFlag} needs a subject to publish to`,
+      'add --schedule-dest SUBJECT',
+    )
   }
 }
 
 /**
- * Adds the headers for the flags, replacing those with the same name. Only the last scheduled
- * message of a subject counts, hence the rollup.
+ * Adds the headers for the --schedule-… flags, which replace those with the same name. A subject
+ * can have only one schedule, so a rollup is added too, unless the headers have one.
  *
  * @param now milliseconds since the epoch
  */
@@ -97,17 +106,21 @@ export function withSchedule(
   if (!isScheduled(flags)) return headers
 
   const {'schedule-dest': dest, 'schedule-source': source, 'schedule-ttl': ttl} = flags
-  const own = Object.entries({
-    'Nats-Schedule': pattern(flags, now),
+  const fromFlags = Object.entries({
+    'Nats-Schedule': formatTiming(flags, now),
     'Nats-Schedule-Target': dest,
     'Nats-Schedule-Source': source,
     'Nats-Schedule-TTL': ttl === undefined ? undefined : goDuration(ttl),
     'Nats-Rollup': headers.some(([name]) => name === 'Nats-Rollup') ? undefined : 'sub',
   }).filter((header): header is [string, string] => header[1] !== undefined)
-  return [...headers.filter(([name]) => !own.some(([ownName]) => ownName === name)), ...own]
+  return [
+    ...headers.filter(([name]) => !fromFlags.some(([newName]) => newName === name)),
+    ...fromFlags,
+  ]
 }
 
-function pattern(flags: ScheduleFlags, now: number): string | undefined {
+/** The value of the header Nats-Schedule; undefined if no flag says when to publish. */
+function formatTiming(flags: ScheduleFlags, now: number): string | undefined {
   const {
     'schedule-at': at,
     'schedule-after': after,
@@ -129,13 +142,13 @@ function pattern(flags: ScheduleFlags, now: number): string | undefined {
   return `@at ${time}`
 }
 
-const factor = numberFlag('FACTOR', 'a factor; give for example 1x, 2x or 0.5x', (text) => {
+const factorFlag = numberFlag('FACTOR', 'a factor; give for example 1x, 2x or 0.5x', (text) => {
   const value = /^\d+(\.\d+)?x?$/.test(text) ? Number.parseFloat(text) : 0
   return value > 0 ? value : undefined
 })
 
 /** -1 becomes Infinity. */
-const copies = numberFlag(
+const copiesFlag = numberFlag(
   'COUNT',
   'a count; give a whole number from 0 up, for example 1000 or 10k, or -1 for no limit',
   (text) => {
@@ -171,13 +184,13 @@ export const publishFlags = withGroups(GROUPS, {
     summary: 'Reply subject of the messages',
   }),
   header,
-  count: copies({
+  count: copiesFlag({
     summary: 'Publish each message this many times; -1 until interrupted',
     default: 1,
   }),
   sleep: durationFlag({summary: 'Wait this long between messages'}),
   jitter: durationFlag({summary: 'Maximum random delay to add to each wait between messages'}),
-  pace: factor({
+  pace: factorFlag({
     summary:
       'With --ndjson: keep the timing of the records; 1x is the original pace, 2x twice as fast',
   }),
@@ -252,15 +265,15 @@ export function checkPublish(args: {subject?: string; body?: string}, flags: Pub
   if (flags.reply !== undefined) checkSubject(flags.reply, '--reply')
   checkSchedule(flags, parseHeaders(flags.header))
 
-  const severalBodies =
+  const hasSeveralBodies =
     flags.ndjson || (flags['send-on'] === 'newline' && readsStdin(args.body, flags['force-stdin']))
-  if (flags.atomic && !severalBodies) {
+  if (flags.atomic && !hasSeveralBodies) {
     throw new UsageError(
       'atomic batch publishing requires JetStream and STDIN with --send-on=newline',
       `pipe the messages to stdin${args.body === undefined ? '' : ' instead of giving a body'}, with --send-on newline or --ndjson`,
     )
   }
-  if (flags.count === Infinity && severalBodies) {
+  if (flags.count === Infinity && hasSeveralBodies) {
     throw new UsageError(
       '--count=-1 would repeat the first message of stdin forever',
       'without --count, messages are published until stdin ends',
@@ -281,7 +294,7 @@ export function checkPublish(args: {subject?: string; body?: string}, flags: Pub
 
 export type Pacing = {sleep?: number; jitter?: number; pace?: number}
 
-/** Whether there is a pause between messages, so that each is confirmed before the next. */
+/** Whether --sleep or --jitter is given, even as 0. Each message is then confirmed by itself. */
 export const hasPauses = ({sleep, jitter}: Pacing): boolean =>
   sleep !== undefined || jitter !== undefined
 

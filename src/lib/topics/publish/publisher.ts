@@ -21,9 +21,9 @@ type PublisherOptions = {
   onConfirmed?: (message: Outgoing) => void
 }
 
-/** Maximum size and number of messages that the server has not confirmed. */
-const MAX_BYTES = 1024 * 1024
-const MAX_MESSAGES = 8192
+/** At either of these limits, publishing waits until the server has confirmed the messages. */
+const MAX_UNCONFIRMED_BYTES = 1024 * 1024
+const MAX_UNCONFIRMED_MESSAGES = 8192
 
 type PublishAllOptions = Pacing & {
   count: number
@@ -40,7 +40,7 @@ export class Publisher {
   messages = 0
   bytes = 0
   /** Messages that were in flight when the connection broke. */
-  lost = 0
+  possiblyLost = 0
   private readonly nc: NatsConnection
   private readonly options: PublisherOptions
   private unconfirmed: Outgoing[] = []
@@ -60,28 +60,33 @@ export class Publisher {
   async publishAll(composer: Composer, options: PublishAllOptions): Promise<void> {
     const {count, sleep, jitter, isBulk} = options
     const {signal} = this.options
-    const canFlood = isBulk && composer.isConstant && !sleep && !jitter
+    const isIdenticalAndUnpaused = isBulk && composer.isConstant && !sleep && !jitter
     try {
-      if (canFlood) await this.flood(composer.createMessage(undefined, 1), options)
-      else await this.publishEach(composer, options)
+      if (isIdenticalAndUnpaused) {
+        await this.publishIdenticalCopies(composer.createMessage(undefined, 1), options)
+      } else {
+        await this.publishEach(composer, options)
+      }
     } catch (error) {
-      // Earlier messages are counted if they arrive.
+      // The messages before the error still count if the server confirms them.
       await this.confirmSent().catch(() => {})
       if (!signal.aborted) throw error
     }
 
     // An interrupt is the normal end of --count=-1.
     if (count !== Infinity || this.messages === 0) signal.throwIfAborted()
-    if (this.lost > 0) {
+    if (this.possiblyLost > 0) {
       const exitCode = this.messages > 0 ? ExitCode.Partial : ExitCode.Unreachable
-      throw new CliError(`${counted(this.lost, 'message')} may not have arrived`, {exitCode})
+      throw new CliError(`${counted(this.possiblyLost, 'message')} may not have arrived`, {
+        exitCode,
+      })
     }
   }
 
   private async publishEach(composer: Composer, options: PublishAllOptions): Promise<void> {
     const {count, isBulk, progress} = options
     const {signal} = this.options
-    // Otherwise nats.js sends many messages in one write.
+    // Messages that are not confirmed one by one leave together, in one write of nats.js.
     const confirmsEach = hasPauses(options) || (!isBulk && !composer.fromStdin)
     const getDelay = createPacer(options)
 
@@ -89,36 +94,39 @@ export class Publisher {
       for (const message of composer.createMessages(bodies, count)) {
         signal.throwIfAborted()
         const wait = getDelay(message)
-        if (wait > 0) await this.pause(wait)
+        if (wait > 0) await this.confirmAndPause(wait)
         if (!isConnected(this.nc)) await this.waitForReconnect()
 
         this.publish(message, composer)
-        if (confirmsEach || this.isWindowFull) await this.confirmSent()
+        if (confirmsEach || this.hasTooMuchUnconfirmed) await this.confirmSent()
         progress?.update(this.messages)
       }
       await this.confirmSent()
     }
   }
 
-  private get isWindowFull(): boolean {
-    return this.unconfirmedBytes >= MAX_BYTES || this.unconfirmed.length >= MAX_MESSAGES
+  private get hasTooMuchUnconfirmed(): boolean {
+    return (
+      this.unconfirmedBytes >= MAX_UNCONFIRMED_BYTES ||
+      this.unconfirmed.length >= MAX_UNCONFIRMED_MESSAGES
+    )
   }
 
-  private async pause(ms: number): Promise<void> {
+  private async confirmAndPause(ms: number): Promise<void> {
     await this.confirmSent()
     await delay(ms, this.options.signal)
   }
 
   private publish(message: NumberedOutgoing, composer: Composer): void {
-    let block: Buffer | undefined
+    let headerBlock: Buffer | undefined
     try {
-      block = createHeaderBlock(message, this.maxPayload)
+      headerBlock = createHeaderBlock(message, this.maxPayload)
     } catch (error) {
       throw composer.withPosition(error, message.number)
     }
 
     this.nc.publish(message.subject, message.data, {
-      headers: encodedHeaders(block),
+      headers: encodedHeaders(headerBlock),
       reply: this.options.reply,
     })
     this.unconfirmed.push(message)
@@ -127,7 +135,7 @@ export class Publisher {
 
   /**
    * Waits until the server has confirmed everything, and counts it. If the connection breaks, the
-   * messages count as lost.
+   * messages count as possibly lost.
    *
    * @throws PermissionViolationError; CliError without a response in time
    */
@@ -144,7 +152,7 @@ export class Publisher {
     } catch (error) {
       if ((error as CliError).exitCode !== ExitCode.Unreachable) throw error
       // They are not sent again, because the server may have them.
-      this.lost += sent.length
+      this.possiblyLost += sent.length
       this.options.onLost(sent.length)
       return this.waitForReconnect()
     }
@@ -166,7 +174,10 @@ export class Publisher {
   }
 
   /** Sends the same message `count` times, as fast as possible. */
-  private async flood(message: Outgoing, {count, progress}: PublishAllOptions): Promise<void> {
+  private async publishIdenticalCopies(
+    message: Outgoing,
+    {count, progress}: PublishAllOptions,
+  ): Promise<void> {
     const {signal, timeout} = this.options
     const {subject, data} = message
     const headers = createHeaderBlock(message, this.maxPayload)

@@ -17,7 +17,7 @@ import type {HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
-const EXPECTED_SEQUENCE = 'Nats-Expected-Last-Subject-Sequence'
+const EXPECTED_SEQUENCE_HEADER = 'Nats-Expected-Last-Subject-Sequence'
 /** With one of these headers, the user has decided what the message may replace. */
 const UNGUARDED_HEADERS = /^Nats-(Rollup|Schedule|Batch-Id|Expected-Last-.*)$/
 /** These identify an earlier schedule, and a marker that the server left for deleted messages. */
@@ -25,10 +25,11 @@ const REPLACEABLE_HEADERS = /^Nats-(Schedule|Marker-Reason)$/
 const MAX_ATTEMPTS = 12
 const RETRY_MS = 10
 
-/** A schedule without a final answer. `done` resolves with that answer. */
+/** A schedule that is neither stored nor finally refused. `answered` resolves when it is. */
 type PendingSchedule = {
   attempts: number
-  done: ReturnType<typeof deferred<void>>
+  answered: ReturnType<typeof deferred<void>>
+  /** Whether the sequence that it expects is that of a schedule that this command has stored. */
   replacesOneOfThisRun?: boolean
 }
 
@@ -38,9 +39,9 @@ export class ScheduleGuard {
   private readonly reporter: Reporter
   /** By subject. The schedules of one subject are sent one at a time, so that the last one stays. */
   private readonly pending = new Map<string, PendingSchedule>()
-  /** The stream and sequence of each schedule of this run. */
+  /** `STREAM SEQUENCE` of each schedule that this command has stored. */
   private readonly storedByThisRun = new Set<string>()
-  private readonly warned = new Set<string>()
+  private readonly warnedKinds = new Set<string>()
 
   constructor(api: JetStreamApi, reporter: Reporter) {
     this.api = api
@@ -50,21 +51,21 @@ export class ScheduleGuard {
   /**
    * Whether a schedule is to be guarded.
    *
-   * @param given its headers before the flags add Nats-Schedule, which would count as the user's
+   * @param userHeaders its headers before the flags add Nats-Schedule, which would count as the user's
    */
-  static applies(given: HeaderList = []): boolean {
-    return !given.some(([name]) => UNGUARDED_HEADERS.test(name))
+  static applies(userHeaders: HeaderList = []): boolean {
+    return !userHeaders.some(([name]) => UNGUARDED_HEADERS.test(name))
   }
 
-  /** Resolves when an earlier schedule of the subject, or of any subject, has its final answer. */
-  waitFor(subject?: string): Promise<unknown> {
+  /** Waits for the pending schedule of a subject, or without a subject for all pending ones. */
+  waitForFinalAnswers(subject?: string): Promise<unknown> {
     const all = subject === undefined ? [...this.pending.values()] : [this.pending.get(subject)]
-    return Promise.all(all.map((pending) => pending?.done))
+    return Promise.all(all.map((pending) => pending?.answered))
   }
 
   /** Adds the header that expects an empty subject. To be called before the schedule is sent. */
   begin(message: Outgoing): void {
-    this.pending.set(message.subject, {attempts: 1, done: deferred()})
+    this.pending.set(message.subject, {attempts: 1, answered: deferred()})
     expectSequence(message, 0)
   }
 
@@ -81,13 +82,13 @@ export class ScheduleGuard {
       )
     }
     this.pending.delete(subject)
-    pending.done.resolve()
+    pending.answered.resolve()
   }
 
   /** Whether an error is the answer to the expectation of the guard. */
   isConflict({subject, headers}: Outgoing, error: CliError): error is ApiError {
     const isGuarded =
-      this.pending.has(subject) && headers?.some(([name]) => name === EXPECTED_SEQUENCE)
+      this.pending.has(subject) && headers?.some(([name]) => name === EXPECTED_SEQUENCE_HEADER)
     return isGuarded === true && isWrongSequence(error)
   }
 
@@ -104,15 +105,16 @@ export class ScheduleGuard {
     }
     pending.attempts++
 
-    // A replicated stream names no sequence while it is storing a message of the subject.
-    const [, named] = /: (\d+)$/.exec(conflict.description) ?? []
-    if (named === undefined) {
+    // The text is "wrong last sequence: 7". A replicated stream names no sequence while it is
+    // storing a message of the subject.
+    const [, lastSequenceText] = /: (\d+)$/.exec(conflict.description) ?? []
+    if (lastSequenceText === undefined) {
       await delay(RETRY_MS * pending.attempts)
       return
     }
 
     // The sequence 0 means that the subject is empty now.
-    const sequence = toInteger(BigInt(named))
+    const sequence = toInteger(BigInt(lastSequenceText))
     const isOfThisRun = this.storedByThisRun.has(`${conflict.stream} ${sequence}`)
     if (sequence !== 0 && !isOfThisRun) {
       const verdict = await this.checkLastMessage(message, conflict, sequence)
@@ -127,6 +129,7 @@ export class ScheduleGuard {
   /**
    * Reads the last message of the subject, which has the sequence `seq`.
    *
+   * @returns `replace` if the schedule may replace it; `gone` if it was deleted meanwhile
    * @throws CliError (8) if the schedule must not replace it
    */
   private async checkLastMessage(
@@ -144,10 +147,10 @@ export class ScheduleGuard {
     })
     // The request was refused, omitted by --minimal-requests, or did not reach the stream.
     if (!found) {
-      const unchecked = this.api.isMinimal ? '--minimal-requests does not' : 'this user cannot'
+      const whoDoesNot = this.api.isMinimal ? '--minimal-requests does not' : 'this user cannot'
       this.warnOnce(
         'denied',
-        `the schedule replaces all messages on "${subject}", and ${unchecked} check whether there are any`,
+        `the schedule replaces all messages on "${subject}", and ${whoDoesNot} check whether there are any`,
       )
       return 'replace'
     }
@@ -167,14 +170,14 @@ export class ScheduleGuard {
   }
 
   private warnOnce(kind: string, text: string): void {
-    if (!this.warned.has(kind)) this.reporter.warn(text)
-    this.warned.add(kind)
+    if (!this.warnedKinds.has(kind)) this.reporter.warn(text)
+    this.warnedKinds.add(kind)
   }
 }
 
 function expectSequence(message: Outgoing, sequence: Integer): void {
-  const others = (message.headers ?? []).filter(([name]) => name !== EXPECTED_SEQUENCE)
-  message.headers = [...others, [EXPECTED_SEQUENCE, String(sequence)]]
+  const others = (message.headers ?? []).filter(([name]) => name !== EXPECTED_SEQUENCE_HEADER)
+  message.headers = [...others, [EXPECTED_SEQUENCE_HEADER, String(sequence)]]
 }
 
 const createRefusal = (reason: string, cause: ApiError) =>

@@ -21,7 +21,7 @@ import {outputBusy, waitForOutput} from '#core/os/pipe-queue.ts'
 import {counted, duration, formatNumber, formatTimeOfDay} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {LAST_WAIT_MS, publishBatch} from './batch.ts'
+import {publishBatch, WAIT_AFTER_INTERRUPT_MS} from './batch.ts'
 import {
   createPacer,
   hasPauses,
@@ -34,7 +34,7 @@ import {publishNeeds} from './needs.ts'
 import {Refusals, type Unit} from './refusals.ts'
 import {ScheduleGuard} from './schedule-guard.ts'
 
-const ID_HINT =
+const MESSAGE_ID_HINT =
   'with an ID (-H "Nats-Msg-Id:{{ID}}"), this command repeats such messages itself; a second run has new IDs, and can store them twice'
 
 /** The JSON of a message: its acknowledgement, or why it is not stored. */
@@ -100,6 +100,7 @@ class StoreRun {
   private readonly flags: PublishFlags
   private readonly output: StoreOutput
   private readonly signal: AbortSignal
+  /** What the number of a message counts, such as lines of stdin; undefined for one message. */
   private readonly unit: Unit
   /** Whether it is one body with so many copies that only a summary is printed. */
   private readonly isBulk: boolean
@@ -107,8 +108,11 @@ class StoreRun {
   private readonly maxPayload: number
   private readonly publisher: StreamPublisher<NumberedOutgoing>
   private readonly refusals: Refusals
-  private readonly schedules: ScheduleGuard | undefined
+  /** Undefined without --schedule-… flags. */
+  private readonly scheduleGuard: ScheduleGuard | undefined
   private readonly stopAtRefusal = new AbortController()
+  // `onStored` updates the next four fields, for the report at the end.
+  /** The messages that are stored, plus the `duplicates`. */
   private acknowledged = 0
   /** Acknowledged messages that the stream discarded because of their id. */
   private duplicates = 0
@@ -116,8 +120,8 @@ class StoreRun {
   private storedAfterRefusal = 0
   /** The last sequence in each stream. */
   private readonly lastSequences = new Map<string, Integer>()
-  /** Status lines that are printed together. */
-  private lines: string[] = []
+  /** Status lines wait here, so that those of answers that arrive together are one write. */
+  private unprintedLines: string[] = []
 
   constructor(
     api: JetStreamApi,
@@ -132,7 +136,7 @@ class StoreRun {
     this.signal = signal
     this.unit = chooseUnit(composer, flags)
     this.refusals = new Refusals(this.unit)
-    this.schedules = isScheduled(flags) ? new ScheduleGuard(api, output.reporter) : undefined
+    this.scheduleGuard = isScheduled(flags) ? new ScheduleGuard(api, output.reporter) : undefined
     this.isBulk = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isBulk && !flags.quiet ? new Progress(flags.count) : undefined
     this.maxPayload = getServerInfo(api.connection).max_payload
@@ -142,7 +146,7 @@ class StoreRun {
       outOfOrder: flags['keep-going'] === true,
       onStored: (item, ack, isDiscarded) => this.onStored(item, ack, isDiscarded),
       onRefused: (item, error) => {
-        if (this.schedules?.isConflict(item, error)) void this.sendAgain(item, error)
+        if (this.scheduleGuard?.isConflict(item, error)) void this.resendSchedule(item, error)
         else this.onRefused(item, error)
       },
       // Called after the answers that arrived together. It has nothing to do with atomic batches.
@@ -154,45 +158,48 @@ class StoreRun {
     const {signal, publisher} = this
     const started = performance.now()
 
-    /** An error of the input or the connection, which has ended the sending. */
-    let failure: unknown
+    /** An error of the input or the connection. A refusal is not one. */
+    let sendingError: unknown
     try {
-      await this.send()
+      await this.sendAllInput()
     } catch (error) {
       // After a refusal or an interrupt, the end of the input is not an error.
-      if (!this.stopAtRefusal.signal.aborted && !signal.aborted) failure = error
+      if (!this.stopAtRefusal.signal.aborted && !signal.aborted) sendingError = error
     }
 
     await this.waitForSchedules()
-    // An interrupt ends the first wait at once. The second ignores it, and has a time limit.
+    // An interrupt ends `answeredAll` at once, unless it gets a time limit.
     await publisher.answeredAll()
-    if (signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
+    if (signal.aborted) await publisher.answeredAll(WAIT_AFTER_INTERRUPT_MS)
     this.printLines()
     publisher.close()
     this.progress?.finish()
     this.warnOfDuplicates()
-    this.checkStored(failure)
+    this.reportAndThrowIfIncomplete(sendingError)
 
     if ((this.isBulk || this.acknowledged > MAX_LOGGED_MESSAGES) && !this.flags.quiet) {
-      this.output.reporter.notice(this.summary(performance.now() - started))
+      this.output.reporter.notice(this.formatSummary(performance.now() - started))
     }
   }
 
-  private async send(): Promise<void> {
+  private async sendAllInput(): Promise<void> {
     const {composer, flags} = this
-    const ended = AbortSignal.any([this.signal, this.stopAtRefusal.signal])
+    const interruptedOrRefused = AbortSignal.any([this.signal, this.stopAtRefusal.signal])
     const getDelay = createPacer(flags)
     // An invalid line or record counts as refused. It has a number, but no subject or body.
     const refuseInvalidInput = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
 
-    for await (const bodies of composer.readBodies(() => openStdin(ended), this.maxPayload)) {
+    for await (const bodies of composer.readBodies(
+      () => openStdin(interruptedOrRefused),
+      this.maxPayload,
+    )) {
       await this.sendMessages(
         composer.createMessages(bodies, flags.count, refuseInvalidInput),
         getDelay,
-        ended,
+        interruptedOrRefused,
       )
-      if (ended.aborted) return
+      if (interruptedOrRefused.aborted) return
     }
   }
 
@@ -200,24 +207,24 @@ class StoreRun {
   private async sendMessages(
     messages: Iterable<NumberedOutgoing>,
     getDelay: ReturnType<typeof createPacer>,
-    ended: AbortSignal,
+    interruptedOrRefused: AbortSignal,
   ): Promise<void> {
-    const {composer, flags, publisher, progress, schedules} = this
+    const {composer, flags, publisher, progress, scheduleGuard} = this
     // A few copies of one body are sent one by one, so that none is in flight at a refusal.
     const waitsForEachAnswer = hasPauses(flags) || (composer.hasOneBody && !this.isBulk)
 
     for (const message of messages) {
       const wait = getDelay(message)
-      if (wait > 0) await delay(wait, ended)
-      if (schedules) await this.waitForSchedules(message.subject)
+      if (wait > 0) await delay(wait, interruptedOrRefused)
+      if (scheduleGuard) await this.waitForSchedules(message.subject)
       if (publisher.full) await publisher.ready()
-      if (outputBusy()) await waitForOutput(ended)
-      if (ended.aborted) return
+      if (outputBusy()) await waitForOutput(interruptedOrRefused)
+      if (interruptedOrRefused.aborted) return
 
       // Look at the user's headers before `withSchedule` adds its own.
-      const isGuarded = schedules && ScheduleGuard.applies(message.headers)
+      const isGuarded = scheduleGuard && ScheduleGuard.applies(message.headers)
       message.headers = withSchedule(message.headers, flags, Date.now())
-      if (isGuarded) schedules.begin(message)
+      if (isGuarded) scheduleGuard.begin(message)
       publisher.send(message)
       if (waitsForEachAnswer) await this.waitForSchedules().then(() => publisher.answeredAll())
       progress?.update(this.acknowledged)
@@ -225,13 +232,15 @@ class StoreRun {
   }
 
   private async waitForSchedules(subject?: string): Promise<void> {
-    if (this.schedules) await untilAborted(this.schedules.waitFor(subject), this.signal)
+    if (this.scheduleGuard) {
+      await untilAborted(this.scheduleGuard.waitForFinalAnswers(subject), this.signal)
+    }
   }
 
   /** Repeats a schedule after a conflict, unless the guard protects the subject's last message. */
-  private async sendAgain(schedule: NumberedOutgoing, conflict: ApiError): Promise<void> {
+  private async resendSchedule(schedule: NumberedOutgoing, conflict: ApiError): Promise<void> {
     try {
-      await this.schedules!.prepareRetry(schedule, conflict)
+      await this.scheduleGuard!.prepareRetry(schedule, conflict)
       while (this.publisher.full && !this.signal.aborted) await this.publisher.ready()
       if (!this.signal.aborted) this.publisher.send(schedule)
     } catch (error) {
@@ -246,7 +255,7 @@ class StoreRun {
    */
   private onStored(item: NumberedOutgoing, ack: PubAck | undefined, isDiscarded: boolean): void {
     const {subject, data, headers} = item
-    this.schedules?.end(item, ack)
+    this.scheduleGuard?.end(item, ack)
     this.acknowledged++
     if (isDiscarded) this.duplicates++
     else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfterRefusal++
@@ -254,7 +263,7 @@ class StoreRun {
     const batch = headers?.find(([name]) => name === 'Nats-Batch-Id')?.[1]
     this.output.emit?.({...(ack ? toAckRecord(ack) : {batch}), subject})
     if (this.flags.quiet || this.isBulk || this.acknowledged > MAX_LOGGED_MESSAGES) return
-    this.lines.push(
+    this.unprintedLines.push(
       `Published ${data.length} bytes to "${subject}"`,
       ack ? describeAck(ack) : `Waiting for the commit of batch ${batch}`,
     )
@@ -263,23 +272,23 @@ class StoreRun {
   private onRefused(item: NumberedOutgoing, error: CliError): void {
     const {subject, number} = item
     const {refusals, unit, flags} = this
-    this.schedules?.end(item)
-    if (error instanceof UnknownOutcomeError && !getMessageId(item)) error.hint ??= ID_HINT
+    this.scheduleGuard?.end(item)
+    if (error instanceof UnknownOutcomeError && !getMessageId(item)) error.hint ??= MESSAGE_ID_HINT
     refusals.add(number, error)
     // The JSON has the codes of the server, whose error is this one or its cause.
     const {cause = error} = error
-    const server = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}
+    const serverCodes = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}
     const description = cause instanceof ApiError ? cause.description : error.message
     this.output.emit?.({
       ...(unit ? {[unit]: number} : {}),
       subject,
-      error: {...server, description},
+      error: {...serverCodes, description},
     })
 
     if (!flags['keep-going']) {
       this.stopAtRefusal.abort()
     } else if (refusals.count <= MAX_LOGGED_MESSAGES) {
-      this.lines.push(refusals.describe(number, error))
+      this.unprintedLines.push(refusals.describe(number, error))
     }
   }
 
@@ -291,27 +300,26 @@ class StoreRun {
     // Without a unit there is a single message, whose status line says that it is a duplicate.
     if (this.duplicates === 0 || !this.unit) return
 
-    const remove = this.flags.ndjson ? `: \`jq -c 'del(.headers["Nats-Msg-Id"])'\`` : ''
+    const howToRemove = this.flags.ndjson ? `: \`jq -c 'del(.headers["Nats-Msg-Id"])'\`` : ''
     this.output.reporter.warn(
-      `${counted(this.duplicates, 'duplicate')} not stored: the Nats-Msg-Id is in the duplicate window of the stream. To store such messages anyway, remove that header${remove}`,
+      `${counted(this.duplicates, 'duplicate')} not stored: the Nats-Msg-Id is in the duplicate window of the stream. To store such messages anyway, remove that header${howToRemove}`,
     )
   }
 
   private printLines(): void {
-    if (this.lines.length === 0) return
-    const text = this.lines.join(`\n${formatTimeOfDay()} `)
-    this.lines = []
+    if (this.unprintedLines.length === 0) return
+    const text = this.unprintedLines.join(`\n${formatTimeOfDay()} `)
+    this.unprintedLines = []
     this.output.reporter.notice(text)
   }
 
   /**
    * Warns about everything that is not stored, or may not be.
    *
-   * @param failure the error that has ended the sending, if any
    * @throws the first of these that applies: an interrupt that left work undone, the refusal that
-   *   stopped the run, `failure`, the refusals of --keep-going, or that the order has changed
+   *   stopped the run, `sendingError`, the refusals of --keep-going, or that the order has changed
    */
-  private checkStored(failure: unknown): void {
+  private reportAndThrowIfIncomplete(sendingError: unknown): void {
     const {refusals, stored, signal, flags} = this
     const {reporter} = this.output
     const {pending, reordered} = this.publisher
@@ -327,7 +335,7 @@ class StoreRun {
       )
     }
 
-    const isAllStored = hasEndedNormally && !hasRefusals && !failure
+    const isAllStored = hasEndedNormally && !hasRefusals && !sendingError
     if (isAllStored) {
       if (reordered === 0 || keepsGoing) return
       throw new CliError('all messages are stored, but out of order', {
@@ -337,7 +345,7 @@ class StoreRun {
     }
 
     // The error at the end names a single refusal, so that needs no list.
-    const isNamedInError = refusals.count === 1 && !keepsGoing && !failure
+    const isNamedInError = refusals.count === 1 && !keepsGoing && !sendingError
     if (hasRefusals && !isNamedInError) {
       for (const text of refusals.describeByReason()) reporter.inform(text)
     }
@@ -345,7 +353,7 @@ class StoreRun {
 
     signal.throwIfAborted()
     if (hasRefusals && !keepsGoing) throw refusals.createStoppedError(stored)
-    throw failure ?? refusals.createSummaryError(stored)
+    throw sendingError ?? refusals.createSummaryError(stored)
   }
 
   /** Says how far a run has come that did not store everything. */
@@ -353,7 +361,9 @@ class StoreRun {
     const {reporter} = this.output
     const {pending} = this.publisher
     if (this.stored > 0 || this.signal.aborted) {
-      reporter.inform(`Stored ${counted(this.stored, 'message')}${this.describeStoredAfter()}`)
+      reporter.inform(
+        `Stored ${counted(this.stored, 'message')}${this.describeStoredAfterRefusal()}`,
+      )
     }
     if (pending > 0) {
       reporter.inform(
@@ -363,14 +373,14 @@ class StoreRun {
   }
 
   /** Messages in flight can be stored after the refusal that has stopped the run. */
-  private describeStoredAfter(): string {
+  private describeStoredAfterRefusal(): string {
     const {first} = this.refusals
     if (this.flags['keep-going'] || !first || this.storedAfterRefusal === 0) return ''
     return `, ${formatNumber(this.storedAfterRefusal)} of them after ${this.unit} ${formatNumber(first.number)}`
   }
 
   /** `Stored 30 messages in 2ms; 15,000/s. Stream: ORDERS Sequence: 30` */
-  private summary(elapsed: number): string {
+  private formatSummary(elapsed: number): string {
     const {stored, duplicates, lastSequences} = this
     const rate = formatNumber(Math.round((stored / elapsed) * 1000))
     const where = [...lastSequences]

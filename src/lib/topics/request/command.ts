@@ -72,7 +72,7 @@ export const requestFlags = {
 type RequestFlags = FlagValues<typeof requestFlags>
 
 /** What to send, and how to print the replies. */
-type Requests = {
+type RequestPlan = {
   composer: Composer
   translation?: Translation
   decoder?: Decoder
@@ -85,14 +85,15 @@ type Requests = {
   expectsStream: boolean
 }
 
-const isSingle = ({composer, count}: Requests): boolean => composer.hasOneBody && count === 1
+const isSingleRequest = ({composer, count}: RequestPlan): boolean =>
+  composer.hasOneBody && count === 1
 
 /** What has become of the requests so far. */
 type Outcome = {
-  sent: number
+  sentCount: number
   incomplete: IncompleteAnswer[]
   /** The number of replies for which --translate has failed. */
-  untranslated: number
+  failedTranslations: number
   /** Whether to print the notice if a stream answers. False once it was printed. */
   isStreamNoticeDue: boolean
 }
@@ -125,7 +126,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     subject: string,
     body: string | undefined,
     flags: RequestFlags,
-  ): Promise<Requests> {
+  ): Promise<RequestPlan> {
     const {header, templates, translate, count = 1, raw} = flags
     const composer = new Composer({
       reporter: this.reporter,
@@ -161,14 +162,19 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
    *
    * @throws IncompleteAnswer for a single request; CliError (9) if some of several requests failed
    */
-  protected async exchange(requests: Requests, options: ExchangeOptions): Promise<void> {
+  protected async exchange(requests: RequestPlan, options: ExchangeOptions): Promise<void> {
     const {composer, count, raw} = requests
     const {subject, wait = true} = options
     const nc = await this.connect()
     const requester = new Requester(nc)
     // A request that waits for several replies also gets that of a service, and needs no notice.
     const isStreamNoticeDue = !requests.expectsStream && options.replies === 1 && !raw
-    const outcome: Outcome = {sent: 0, untranslated: 0, incomplete: [], isStreamNoticeDue}
+    const outcome: Outcome = {
+      sentCount: 0,
+      failedTranslations: 0,
+      incomplete: [],
+      isStreamNoticeDue,
+    }
 
     if (composer.fromStdin) announceStdin(this.reporter, raw)
     for await (const bodies of composer.readBodies(openStdin, getServerInfo(nc).max_payload)) {
@@ -176,7 +182,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         // Wait for a slow reader of the output.
         await outputBusy()
         const request = {...composed, subject: subject ?? composed.subject}
-        outcome.sent++
+        outcome.sentCount++
         if (!raw) this.notice(`Sending request on "${request.subject}"`)
 
         if (!wait) {
@@ -187,7 +193,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         try {
           await this.showReplies(requester.request(request, options), requests, options, outcome)
         } catch (error) {
-          const goesOn = error instanceof IncompleteAnswer && !isSingle(requests)
+          const goesOn = error instanceof IncompleteAnswer && !isSingleRequest(requests)
           if (!goesOn) throw composer.withPosition(error, request.number)
           outcome.incomplete.push(error)
           this.inform(error.message)
@@ -201,14 +207,14 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   /** @throws IncompleteAnswer for the first wrong reply, after all replies were printed */
   private async showReplies(
     replies: AsyncIterable<Reply>,
-    requests: Requests,
+    requests: RequestPlan,
     options: ExchangeOptions,
     outcome: Outcome,
   ): Promise<void> {
     const {translation, decoder, raw, isBodyOnly} = requests
     // A single body for a file or pipe gets no newline after it.
     const printsExactBytes =
-      isBodyOnly && isSingle(requests) && options.replies === 1 && !isOutputTerminal()
+      isBodyOnly && isSingleRequest(requests) && options.replies === 1 && !isOutputTerminal()
     let firstFault: IncompleteAnswer | undefined
 
     for await (const reply of replies) {
@@ -220,19 +226,19 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       }
       if (translation) {
         const isTranslated = await this.translateBody(reply, translation)
-        if (!isTranslated) outcome.untranslated++
+        if (!isTranslated) outcome.failedTranslations++
       }
       decoder?.apply(reply.message)
-      this.show(reply, requests, printsExactBytes)
+      this.showReply(reply, requests, printsExactBytes)
       if (options.findFault) firstFault ??= options.findFault(reply.message)
       else if (raw) this.warnOfServiceError(reply)
     }
     if (firstFault) throw firstFault
   }
 
-  private checkOutcome(outcome: Outcome, requests: Requests, options: ExchangeOptions): void {
-    const {sent, incomplete, untranslated} = outcome
-    refuseIncomplete(incomplete, sent, options)
+  private checkOutcome(outcome: Outcome, requests: RequestPlan, options: ExchangeOptions): void {
+    const {sentCount: sent, incomplete, failedTranslations: untranslated} = outcome
+    throwIfIncomplete(incomplete, sent, options)
     requests.decoder?.finish()
     if (untranslated > 0) {
       throw new CliError(`--translate failed for ${untranslated} of the replies`)
@@ -253,9 +259,9 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     return !failure
   }
 
-  private show(
+  private showReply(
     {message, rtt, time}: Reply,
-    {raw = false, format}: Requests,
+    {raw = false, format}: RequestPlan,
     printsExactBytes: boolean,
   ): void {
     if (!raw) {
@@ -288,7 +294,7 @@ function describeAcknowledgement({data}: Message): string | undefined {
 }
 
 /** @throws CliError (9) if some of the requests that were sent failed */
-function refuseIncomplete(
+function throwIfIncomplete(
   incomplete: IncompleteAnswer[],
   sent: number,
   {findFault}: ExchangeOptions,

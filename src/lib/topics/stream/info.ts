@@ -29,7 +29,7 @@ import {
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {byName, lastSeen, renderTransform} from './sources.ts'
 
-const RETENTION: Record<string, string> = {
+const RETENTION_LABELS: Record<string, string> = {
   limits: 'Limits',
   interest: 'Interest',
   workqueue: 'WorkQueue',
@@ -40,19 +40,19 @@ export function renderStreamInfo(info: StreamInfo): string {
   return renderRecord(
     `Information for Stream ${config.name} created ${localTime(info.created)}`,
     [
-      {rows: basics(config)},
-      {title: 'Options', rows: options(config)},
-      {title: 'Limits', rows: limits(config)},
+      {rows: basicRows(config)},
+      {title: 'Options', rows: optionRows(config)},
+      {title: 'Limits', rows: limitRows(config)},
       {title: 'Metadata', rows: metadataRows(config)},
-      {title: 'Replication', rows: replication(config)},
+      {title: 'Replication', rows: replicationRows(config)},
       {
         title: 'Cluster Information',
         rows: clusterRows(cluster, 'Cluster Group', serverClock(info)),
       },
       moveSection(info, config),
-      {title: 'Mirror Information', rows: mirror ? sourceState(mirror) : []},
-      {title: 'Source Information', rows: sourceStates(sources ?? [])},
-      {title: 'State', rows: state(info)},
+      {title: 'Mirror Information', rows: mirror ? sourceStateRows(mirror) : []},
+      {title: 'Source Information', rows: allSourceStateRows(sources ?? [])},
+      {title: 'State', rows: stateRows(info)},
     ].filter(({rows}) => rows.length > 0),
   )
 }
@@ -65,13 +65,13 @@ export const renderStreamState = (info: StreamInfo): string =>
         title: 'Cluster Information',
         rows: clusterRows(info.cluster, 'Cluster Group', serverClock(info)),
       },
-      {title: 'State', rows: state(info)},
+      {title: 'State', rows: stateRows(info)},
     ].filter(({rows}) => rows.length > 0),
   )
 
-const yes = (value: unknown) => String(value === true)
+const formatBoolean = (value: unknown) => String(value === true)
 
-function basics(config: StreamConfig): Row[] {
+function basicRows(config: StreamConfig): Row[] {
   return [
     ['Description', config.description || undefined],
     ['Subjects', config.subjects?.length ? config.subjects.join(', ') : undefined],
@@ -85,34 +85,34 @@ function basics(config: StreamConfig): Row[] {
   ]
 }
 
-function options(config: StreamConfig): Row[] {
+function optionRows(config: StreamConfig): Row[] {
   const {subject_transform: transform, republish} = config
-  const perSubject = config.discard_new_per_subject ? 'New Per Subject' : 'New'
+  const discardNewLabel = config.discard_new_per_subject ? 'New Per Subject' : 'New'
   return [
     ['Subject Transform', transform ? renderTransform(transform) : undefined],
     [
       republish?.headers_only ? 'Republishing Headers' : 'Republishing',
       republish ? renderTransform(republish) : undefined,
     ],
-    ['Retention', RETENTION[config.retention ?? 'limits'] ?? config.retention],
-    ['Acknowledgments', yes(!config.no_ack)],
-    ['Discard Policy', config.discard === 'new' ? perSubject : 'Old'],
+    ['Retention', RETENTION_LABELS[config.retention ?? 'limits'] ?? config.retention],
+    ['Acknowledgments', formatBoolean(!config.no_ack)],
+    ['Discard Policy', config.discard === 'new' ? discardNewLabel : 'Old'],
     ['Duplicate Window', nanoDuration(config.duplicate_window ?? 0)],
-    ['Direct Get', yes(config.allow_direct)],
+    ['Direct Get', formatBoolean(config.allow_direct)],
     ['Mirror Direct Get', config.mirror_direct || undefined],
-    ['Allows Atomic Batch Publish', yes(config.allow_atomic)],
-    ['Allows Fast Batch Publish', yes(config.allow_batched)],
-    ['Allows Counters', yes(config.allow_msg_counter)],
-    ['Allows Msg Delete', yes(!config.deny_delete)],
-    ['Allows Per-Message TTL', yes(config.allow_msg_ttl)],
-    ['Allows Purge', yes(!config.deny_purge)],
-    ['Allows Schedules', yes(config.allow_msg_schedules)],
+    ['Allows Atomic Batch Publish', formatBoolean(config.allow_atomic)],
+    ['Allows Fast Batch Publish', formatBoolean(config.allow_batched)],
+    ['Allows Counters', formatBoolean(config.allow_msg_counter)],
+    ['Allows Msg Delete', formatBoolean(!config.deny_delete)],
+    ['Allows Per-Message TTL', formatBoolean(config.allow_msg_ttl)],
+    ['Allows Purge', formatBoolean(!config.deny_purge)],
+    ['Allows Schedules', formatBoolean(config.allow_msg_schedules)],
     ['Subject Delete Markers TTL', ifPositive(config.subject_delete_marker_ttl, nanoDuration)],
-    ['Allows Rollups', yes(config.allow_rollup_hdrs)],
+    ['Allows Rollups', formatBoolean(config.allow_rollup_hdrs)],
   ]
 }
 
-function limits(config: StreamConfig): Row[] {
+function limitRows(config: StreamConfig): Row[] {
   const {consumer_limits: consumers} = config
   return [
     ['Maximum Messages', formatLimit(config.max_msgs, formatNumber)],
@@ -126,15 +126,15 @@ function limits(config: StreamConfig): Row[] {
   ]
 }
 
-function replication({mirror, sources}: StreamConfig): Row[] {
+function replicationRows({mirror, sources}: StreamConfig): Row[] {
   const named = sources?.filter(isNamed).toSorted(byName) ?? []
   return [
-    ['Mirror', isNamed(mirror) ? sourceConfig(mirror) : undefined],
-    ['Sources', named.length > 0 ? named.map(sourceConfig) : undefined],
+    ['Mirror', isNamed(mirror) ? describeSource(mirror) : undefined],
+    ['Sources', named.length > 0 ? named.map(describeSource) : undefined],
   ]
 }
 
-const sourceConfig = ({
+const describeSource = ({
   name,
   opt_start_seq,
   opt_start_time,
@@ -152,10 +152,13 @@ const sourceConfig = ({
     .filter(Boolean)
     .join(', ')
 
-const sourceStates = (states: SourceState[]): (Row | null)[] =>
-  states.toSorted(byName).flatMap((state, i) => [...(i > 0 ? [null] : []), ...sourceState(state)])
+/** The rows of all sources, with an empty line (`null`) between two of them. */
+const allSourceStateRows = (states: SourceState[]): (Row | null)[] =>
+  states
+    .toSorted(byName)
+    .flatMap((state, i) => [...(i > 0 ? [null] : []), ...sourceStateRows(state)])
 
-function sourceState({
+function sourceStateRows({
   name,
   lag,
   active,
@@ -178,14 +181,14 @@ function sourceState({
   ]
 }
 
-function state({state, config, alternates}: StreamInfo): Row[] {
+function stateRows({state, config, alternates}: StreamInfo): Row[] {
   return [
     ...hostRows(config),
     ['Messages', formatNumber(state.messages)],
     ['Bytes', bytes(state.bytes)],
-    ['Lost Messages', lostMessages(state)],
-    ['First Sequence', at(state.first_seq, state.first_ts)],
-    ['Last Sequence', at(state.last_seq, state.last_ts)],
+    ['Lost Messages', formatLostMessages(state)],
+    ['First Sequence', formatSequenceAndTime(state.first_seq, state.first_ts)],
+    ['Last Sequence', formatSequenceAndTime(state.last_seq, state.last_ts)],
     ['Deleted Messages', ifPositive(state.num_deleted)],
     ['Active Consumers', formatNumber(state.consumer_count)],
     ['Number of Subjects', ifPositive(state.num_subjects)],
@@ -193,10 +196,10 @@ function state({state, config, alternates}: StreamInfo): Row[] {
   ]
 }
 
-const at = (sequence: Integer, time?: string) =>
+const formatSequenceAndTime = (sequence: Integer, time?: string) =>
   `${formatNumber(sequence)}${isTime(time) ? ` @ ${localTime(time)}` : ''}`
 
-function lostMessages({lost}: StreamState): string | undefined {
+function formatLostMessages({lost}: StreamState): string | undefined {
   if (!lost?.msgs?.length && !lost?.bytes) return undefined
   return `${formatNumber(lost.msgs?.length ?? 0)} (${bytes(lost.bytes ?? 0)})`
 }

@@ -1,6 +1,7 @@
-// What the commands that read a stream share: printing its messages, and the flags that select a
-// range of them. A message has three shapes here: `StoredMessage` is the server's response to a
-// get, `StreamMessage` is the form that is printed, and `StoredRecord` is the JSON output.
+// The commands that read a stream share this file. It prints messages, which have three shapes:
+// `StoredMessage` is the server's response to a get, `StreamMessage` is the form that is printed,
+// and `StoredRecord` is the JSON output. It also has the flags that select messages. Their values
+// are a `Range`, which `resolveSlice` turns into a `Slice`: the subjects, start and end to read.
 import {type Integer, minInteger} from '#core/base/integers.ts'
 import type {Printing} from '#core/codecs/printing.ts'
 import {countFlag, Flags, type FlagValues, textFlag, withFacts} from '#core/flags/flags.ts'
@@ -40,7 +41,7 @@ export function toStreamMessage(frame: Frame, {sequence, time}: Delivered): Stre
   return {message, sequence, time}
 }
 
-function renderStored({message, sequence, time}: StreamMessage): Uint8Array {
+function renderAsText({message, sequence, time}: StreamMessage): Uint8Array {
   const headline = `[${sequence}] Subject: ${message.subject} Received: ${dateTime(new Date(time))}\n`
   return renderWithBody(headline + renderHeaders(message.headers, ''), message)
 }
@@ -91,18 +92,18 @@ export class MessageWriter {
   }
 
   /**
-   * @param stored `stream` is needed if messages are from several streams
+   * @param streamMessage needs its `stream` if messages are from several streams
    * @param extraJson more fields for the JSON, as text: `,"name":value`
    */
-  write(stored: StreamMessage & {stream?: string}, extraJson = ''): void {
-    const {message, sequence, time} = stored
+  write(streamMessage: StreamMessage & {stream?: string}, extraJson = ''): void {
+    const {message, sequence, time} = streamMessage
     const {form, format, decoder} = this.printing
     decoder?.apply(message)
 
     if (format) {
-      this.output.write(format.render({stream: this.stream, ...stored}))
+      this.output.write(format.render({stream: this.stream, ...streamMessage}))
     } else if (form === 'text') {
-      this.output.write(renderStored(stored))
+      this.output.write(renderAsText(streamMessage))
     } else if (form === 'raw') {
       this.output.write(renderBody(message.data, {raw: true}))
     } else {
@@ -172,9 +173,10 @@ export async function resolveSlice(
   }
 
   const {consumer, to, last, follow} = range
+  // With --consumer, its filters and its position take the place of --subject and --from.
   const {subject: subjects = [], from = {sequence: 1}} =
     consumer === undefined ? range : await findUnfinished(api, stream, consumer, reporter)
-  const slice = {stream, subjects}
+  const streamAndSubjects = {stream, subjects}
   if (last !== undefined) {
     const state = await waitForState(api, stream)
     // The search may create consumers, which needs the meta leader. After an outage, that leader
@@ -182,8 +184,8 @@ export async function resolveSlice(
     const search = () => startOfLast(api, stream, subjects, last, state)
     const start = {sequence: await retryInOutage(api, stream, search)}
     return follow
-      ? {...slice, start, state}
-      : unlessEmpty({...slice, start, end: state.lastSequence}, state)
+      ? {...streamAndSubjects, start, state}
+      : withStateUnlessEmpty({...streamAndSubjects, start, end: state.lastSequence}, state)
   }
 
   const checkPositions = (state: StreamSummary | undefined) => {
@@ -195,23 +197,31 @@ export async function resolveSlice(
     // Following needs no end, so the state is read only to check --from, and only if permitted.
     const state = range.from ? await stateIfPermitted(api, stream) : undefined
     checkPositions(state)
-    return {...slice, start: from, state}
+    return {...streamAndSubjects, start: from, state}
   }
 
   // If the user may not read the state, it is undefined, and the end is `pending`.
   const {state, end: streamEnd} = await currentEnd(api, stream, reporter)
   checkPositions(state)
-  if (!to) return unlessEmpty({...slice, start: from, end: streamEnd}, state)
+  if (!to) return withStateUnlessEmpty({...streamAndSubjects, start: from, end: streamEnd}, state)
   if ('time' in to) {
-    return unlessEmpty({...slice, start: from, end: streamEnd, until: to.time}, state)
+    return withStateUnlessEmpty(
+      {...streamAndSubjects, start: from, end: streamEnd, until: to.time},
+      state,
+    )
   }
-  return unlessEmpty(
-    {...slice, start: from, end: minInteger(to.sequence, state?.lastSequence ?? to.sequence)},
+  return withStateUnlessEmpty(
+    {
+      ...streamAndSubjects,
+      start: from,
+      end: minInteger(to.sequence, state?.lastSequence ?? to.sequence),
+    },
     state,
   )
 }
 
-function unlessEmpty(
+/** Adds the state to a slice, or returns undefined if the state shows that the slice is empty. */
+function withStateUnlessEmpty(
   slice: Slice & {start: Position},
   state: StreamSummary | undefined,
 ): Slice | undefined {

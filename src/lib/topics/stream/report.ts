@@ -19,13 +19,13 @@ import {textWidth} from '#core/output/layout/width.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import {byName, lastSeen, renderTransform} from './sources.ts'
 
-const getState = (info: ListedStream) => (isOnline(info) ? info.state : undefined)
+const getStateIfOnline = (info: ListedStream) => (isOnline(info) ? info.state : undefined)
 
-/** Orders of `stream report`, all ascending. */
+/** The values by which `stream report` can sort, always in ascending order. */
 export const ORDERS = {
-  bytes: (info: ListedStream) => getState(info)?.bytes ?? 0,
-  consumers: (info: ListedStream) => getState(info)?.consumer_count ?? 0,
-  messages: (info: ListedStream) => getState(info)?.messages ?? 0,
+  bytes: (info: ListedStream) => getStateIfOnline(info)?.bytes ?? 0,
+  consumers: (info: ListedStream) => getStateIfOnline(info)?.consumer_count ?? 0,
+  messages: (info: ListedStream) => getStateIfOnline(info)?.messages ?? 0,
   name: (info: ListedStream) => info.config.name,
   storage: (info: ListedStream) => info.config.storage ?? 'file',
 }
@@ -39,16 +39,16 @@ export function sortStreams(streams: ListedStream[], order: keyof typeof ORDERS)
 
 /** @param raw render exact numbers without units */
 export function renderReport(streams: ListedStream[], raw: boolean): Span {
-  const [count, size] = raw ? [String, String] : [formatNumber, bytes]
+  const [formatCount, formatSize] = raw ? [String, String] : [formatNumber, bytes]
   const rows = streams.map((info) => [
     info.config.name,
     info.config.storage === 'memory' ? 'Memory' : 'File',
-    placement(info.config.placement),
-    showState(info, ({state}) => count(state.consumer_count)),
-    showState(info, ({state}) => count(state.messages)),
-    showState(info, ({state}) => size(state.bytes)),
-    isOnline(info) ? count(info.state.lost?.msgs?.length ?? 0) : '',
-    isOnline(info) ? count(info.state.num_deleted ?? 0) : '',
+    formatPlacement(info.config.placement),
+    showState(info, ({state}) => formatCount(state.consumer_count)),
+    showState(info, ({state}) => formatCount(state.messages)),
+    showState(info, ({state}) => formatSize(state.bytes)),
+    isOnline(info) ? formatCount(info.state.lost?.msgs?.length ?? 0) : '',
+    isOnline(info) ? formatCount(info.state.num_deleted ?? 0) : '',
     apiLevel(info.config),
     formatPeerNames(info.cluster, serverClock(info)),
   ])
@@ -72,10 +72,10 @@ export function renderReportCsv(streams: ListedStream[]): string {
   const rows = streams.map((info) => [
     info.config.name,
     info.config.storage ?? 'file',
-    placement(info.config.placement),
-    getState(info)?.consumer_count,
-    getState(info)?.messages,
-    getState(info)?.bytes,
+    formatPlacement(info.config.placement),
+    getStateIfOnline(info)?.consumer_count,
+    getStateIfOnline(info)?.messages,
+    getStateIfOnline(info)?.bytes,
     isOnline(info) ? (info.state.lost?.msgs?.length ?? 0) : '',
     isOnline(info) ? (info.state.num_deleted ?? 0) : '',
     apiLevel(info.config),
@@ -87,11 +87,12 @@ export function renderReportCsv(streams: ListedStream[]): string {
   )
 }
 
-function placement(value: StreamInfo['config']['placement']): string {
+function formatPlacement(value: StreamInfo['config']['placement']): string {
   const tags = value?.tags?.length ? `tags: ${value.tags.join(', ')}` : ''
   return [value?.cluster ? `cluster: ${value.cluster}` : '', tags].filter(Boolean).join(' ')
 }
 
+/** A mirror or source of the stream with the name `stream`. */
 export type Replication = {stream: string; kind: 'Mirror' | 'Source'; state: SourceState}
 
 export function listReplications(streams: StreamInfo[]): Replication[] {
@@ -165,25 +166,26 @@ export function renderStreams(title: string, streams: ListedStream[]): Span {
 type SubjectCells = [subject: string, count: string]
 
 /** A longer list of subjects has one column, which is easier to search. */
-const MAX_MULTI_COLUMN = 1000
+const MAX_SUBJECTS_SIDE_BY_SIDE = 1000
 
 /** Renders subjects and their message counts in up to three columns. */
 export function renderSubjects(title: string, subjects: Subject[], width: number): Span {
   const cells = subjects.map(({name, messages}): SubjectCells => [name, formatNumber(messages)])
-  const across =
-    cells.length > MAX_MULTI_COLUMN
+  const columnCount =
+    cells.length > MAX_SUBJECTS_SIDE_BY_SIDE
       ? 1
-      : Math.max(1, Math.min(3, Math.floor(width / widest(cells))))
-  const length = Math.ceil(cells.length / across)
-  const beside = (row: number) =>
-    Array.from({length: across}, (_, column) => cells[column * length + row] ?? ['', ''])
-  const rows = across === 1 ? cells : Array.from({length}, (_, row) => beside(row).flat())
-  const head = Array.from({length: across}, () => ['Subject', 'Count']).flat()
+      : Math.max(1, Math.min(3, Math.floor(width / measureColumnWidth(cells))))
+  const rowCount = Math.ceil(cells.length / columnCount)
+  const cellsOfRow = (row: number) =>
+    Array.from({length: columnCount}, (_, column) => cells[column * rowCount + row] ?? ['', ''])
+  const rows =
+    columnCount === 1 ? cells : Array.from({length: rowCount}, (_, row) => cellsOfRow(row).flat())
+  const head = Array.from({length: columnCount}, () => ['Subject', 'Count']).flat()
   return renderTable(title, head, rows)
 }
 
 /** The width of the widest subject with its count and the frame. */
-const widest = (cells: SubjectCells[]): number =>
+const measureColumnWidth = (cells: SubjectCells[]): number =>
   cells.reduce(
     (most, [subject, count]) => Math.max(most, textWidth(subject) + Math.max(5, count.length) + 6),
     1,

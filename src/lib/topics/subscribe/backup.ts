@@ -1,7 +1,7 @@
-// A backup exists only once it is completed, so its messages are acknowledged only then. It ends in
-// one of three ways. `end` completes it and acknowledges. `salvage` completes it after a failure,
-// and acknowledges nothing. `discardBackup` removes it if writing fails, or if there is nothing to
-// salvage.
+// `subscribe --backup` writes the received messages as a stream backup. A backup is usable only
+// once it is completed, so its messages are acknowledged only then. Normally, `end` completes it
+// and acknowledges. After a failure, `salvage` completes it and acknowledges nothing. If writing
+// fails, or there is nothing to salvage, `discardBackup` removes it.
 import type {Integer} from '#core/base/integers.ts'
 import {readWallClock} from '#core/base/wall-clock.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -16,9 +16,9 @@ import {BackupWriter} from '#topics/backup/archive/writer.ts'
 import type {Details, MessageSink} from './writers.ts'
 
 /** The name of the stream in a backup of Core NATS messages. */
-const CORE_STREAM = 'CAPTURE'
+const CORE_STREAM_NAME = 'CAPTURE'
 /** Servers refuse ordinary streams on these subjects. */
-const RESERVED = ['$JS.>', '$JSC.>', '$NRG.>', '$SYS.>']
+const RESERVED_SUBJECTS = ['$JS.>', '$JSC.>', '$NRG.>', '$SYS.>']
 
 /** The result of --backup. `dropped` counts messages that were redelivered out of order. */
 export type CaptureResult = {
@@ -44,12 +44,14 @@ export class BackupSink implements MessageSink {
   private readonly options: CaptureOptions
   private readonly writer: BackupWriter
   private readonly started = new Date().toISOString()
+  /** `useStream` sets these two if a stream is read. Otherwise the configuration is made up. */
   private config: StreamConfig
-  private stream: string | undefined
-  /** The reply subject of each stored message of a durable consumer, by sequence. */
-  private readonly replies = new Map<Integer, string>()
+  private sourceStream: string | undefined
+  /** The messages of a durable consumer that are in the backup, and where to acknowledge them. */
+  private readonly ackSubjectsBySequence = new Map<Integer, string>()
   /** The sequences that arrived after a higher one was stored, and so are missing. */
-  private readonly dropped = new Set<Integer>()
+  private readonly droppedSequences = new Set<Integer>()
+  /** Whether the messages come from a durable consumer, and the user wants them acknowledged. */
   private shouldAcknowledge = false
   /** Whether the backup is completed or discarded. */
   private isClosed = false
@@ -59,7 +61,7 @@ export class BackupSink implements MessageSink {
   /** @throws CliError (8) unless the folder is missing or empty */
   constructor(options: CaptureOptions) {
     this.options = options
-    this.config = createConfig(CORE_STREAM, options.subjects)
+    this.config = createConfig(CORE_STREAM_NAME, options.subjects)
     this.writer = new BackupWriter(options.folder, this.config)
     process.prependOnceListener('exit', this.onExit)
   }
@@ -71,7 +73,7 @@ export class BackupSink implements MessageSink {
   async useStream(api: JetStreamApi, stream: string): Promise<void> {
     const info = await api.ifPermitted((api) => streamInfo(api, stream))
     const {mirror: _, mirror_direct: __, sources: ___, ...config} = info?.config ?? this.config
-    this.stream = stream
+    this.sourceStream = stream
     this.config = {...config, name: stream, retention: 'limits', storage: 'file'}
   }
 
@@ -81,7 +83,7 @@ export class BackupSink implements MessageSink {
     const sequence = from?.delivered.sequence ?? number
     if (sequence <= (this.writer.totals.last?.sequence ?? 0)) {
       // Sequences must rise in a backup. The redelivery of a stored message is no loss.
-      if (!this.replies.has(sequence)) this.dropped.add(sequence)
+      if (!this.ackSubjectsBySequence.has(sequence)) this.droppedSequences.add(sequence)
       return
     }
 
@@ -96,7 +98,7 @@ export class BackupSink implements MessageSink {
     }
 
     if (from?.origin.consumer === undefined) return
-    this.replies.set(sequence, frame.reply)
+    this.ackSubjectsBySequence.set(sequence, frame.reply)
     this.shouldAcknowledge = from.origin.acknowledged ?? false
   }
 
@@ -124,15 +126,18 @@ export class BackupSink implements MessageSink {
   get result(): CaptureResult {
     const {messages, bytes} = this.writer.totals
     const {folder} = this.options
-    return {stream: this.config.name, folder, messages, bytes, dropped: this.dropped.size}
+    return {stream: this.config.name, folder, messages, bytes, dropped: this.droppedSequences.size}
   }
 
   private completeBackup(): void {
     const {folder, subjects, reporter} = this.options
-    const {config, stream, started, writer} = this
+    const {config, sourceStream: stream, started, writer} = this
     const ended = new Date().toISOString()
     this.markClosed()
-    writer.finish({config, source: {subjects, stream, started, ended, dropped: this.dropped.size}})
+    writer.finish({
+      config,
+      source: {subjects, stream, started, ended, dropped: this.droppedSequences.size},
+    })
 
     const size = `${counted(writer.totals.messages, 'message')} (${bytes(writer.totals.bytes)})`
     reporter.notice(`Wrote ${size} to ${folder} as a backup of Stream ${config.name}`)
@@ -140,9 +145,9 @@ export class BackupSink implements MessageSink {
 
   private acknowledge(): void {
     const {acknowledger, reporter} = this.options
-    if (this.dropped.size > 0) {
+    if (this.droppedSequences.size > 0) {
       // With the ack policy `all`, any acknowledgement would include the dropped messages.
-      const dropped = counted(this.dropped.size, 'message')
+      const dropped = counted(this.droppedSequences.size, 'message')
       reporter.warn(
         `The backup is missing ${dropped} that the server redelivered out of order; nothing was acknowledged`,
       )
@@ -150,8 +155,8 @@ export class BackupSink implements MessageSink {
     }
 
     if (!this.shouldAcknowledge) return
-    const replies = [...this.replies.values()]
-    // This sends at once: the other fields are for waiting until the reader of stdout has messages.
+    const replies = [...this.ackSubjectsBySequence.values()]
+    // The other fields describe output on stdout. A backup has none, so this sends at once.
     acknowledger?.sendWhenRead({replies, taken: undefined, end: 0, pending: 0})
   }
 
@@ -174,7 +179,7 @@ function createConfig(name: string, subscribed: string[]): StreamConfig {
   const subjects: string[] = []
   for (const subject of subscribed) {
     const isCovered = subscribed.some((other) => other !== subject && covers(other, subject))
-    const isRefused = [...RESERVED, ...subjects].some((other) => overlap(other, subject))
+    const isRefused = [...RESERVED_SUBJECTS, ...subjects].some((other) => overlap(other, subject))
     if (!isCovered && !isRefused) subjects.push(subject)
   }
 

@@ -1,6 +1,7 @@
-// Prints the messages of `consumer next` and `consumer sub`. `message` is called for each message,
-// and `chunk` after all those of one read of the socket. These are acknowledged together, and only
-// after stdout has accepted them, so that a message that could not be printed is delivered again.
+// This file prints the messages of `consumer next` and `consumer sub`. A chunk is the messages of
+// one read of the socket: `Printer.message` is called for each of them, and then `Printer.chunk`.
+// They are acknowledged together, and only after stdout has accepted them, so that a message that
+// could not be printed is delivered again.
 import type {Integer} from '#core/base/integers.ts'
 import {delay} from '#core/base/timer.ts'
 import type {Printing} from '#core/codecs/printing.ts'
@@ -35,22 +36,23 @@ export type DeliveredRecord = MessageRecord & {
 }
 
 /** The text format of `consumer next`. */
-class DeliveryWriter extends StdoutWriter {
+class ConsumerTextWriter extends StdoutWriter {
   write({message: {subject, headers, data}, place}: Received): void {
+    // Every message of a consumer has a place in its stream.
     const {deliveries, consumerSequence, sequence, pending} = place!
-    const where = `tries: ${deliveries} / cons seq: ${consumerSequence} / str seq: ${sequence} / pending: ${pending}`
-    const lines = headers?.length
+    const counters = `tries: ${deliveries} / cons seq: ${consumerSequence} / str seq: ${sequence} / pending: ${pending}`
+    const headerSection = headers?.length
       ? ['', 'Headers:', '', ...headerLines(headers).map((line) => `  ${line}`), '', 'Data:']
       : []
     this.output.writeText(
-      `${[`[${formatTimeOfDay()}] subj: ${subject} / ${where}`, ...lines].join('\n')}\n\n`,
+      `${[`[${formatTimeOfDay()}] subj: ${subject} / ${counters}`, ...headerSection].join('\n')}\n\n`,
     )
     this.output.write(renderBody(data, {raw: true}))
     this.output.writeText('\n')
   }
 }
 
-const WRITERS = {text: DeliveryWriter, raw: RawWriter, json: JsonWriter}
+const WRITERS = {text: ConsumerTextWriter, raw: RawWriter, json: JsonWriter}
 
 function openWriter({form, format, decoder}: Printing, output: OutputStream): Writer {
   const writer = format ? new FormatWriter(output, format) : new WRITERS[form](output)
@@ -88,16 +90,16 @@ class Printer implements Receiver {
   private readonly origin: MessageOrigin
   private readonly output: OutputStream
   private readonly options: PrintOptions
-  /** Reply subjects of printed messages that are not acknowledged yet. */
-  private replies: string[] = []
+  /** Where to acknowledge the messages that were printed since the last chunk. */
+  private ackSubjects: string[] = []
   /** How many messages the consumer had not delivered yet, as of the last message. */
   private pendingInConsumer = 0
   /**
    * The line about the acknowledgement of the last message, or ''. It is printed before the next
    * message, or at the end, when the server has confirmed all acknowledgements.
    */
-  private acknowledgementLine = ''
-  /** Receiving pauses until the last chunk is ready to be acknowledged. */
+  private unprintedAckLine = ''
+  /** Set while the last chunk waits for stdout or for its random delay. Receiving then pauses. */
   busy: Promise<void> | undefined
 
   constructor(
@@ -125,19 +127,21 @@ class Printer implements Receiver {
     // These commands do not number messages, and match no replies.
     this.writer.message(frame, {number: 0, isReply: false, from: {origin: this.origin, delivered}})
     if (!acknowledge) return
-    this.replies.push(frame.reply)
+    this.ackSubjects.push(frame.reply)
     this.pendingInConsumer = delivered.pending
     if (!quiet && printing.form === 'text' && !printing.format) {
-      this.acknowledgementLine = ACKNOWLEDGEMENT_LINES[acknowledge]
+      this.unprintedAckLine = ACKNOWLEDGEMENT_LINES[acknowledge]
     }
   }
 
   chunk(): void {
-    const {output, acknowledger, options, replies, pendingInConsumer} = this
-    this.replies = []
+    const {output, acknowledger, options, ackSubjects: replies, pendingInConsumer} = this
+    this.ackSubjects = []
     // Undefined if the operating system has accepted the output at once.
     const printed = output.taken()
-    const readyToAcknowledge = options.delay ? this.waitRandomly(printed, options.delay) : printed
+    const readyToAcknowledge = options.delay
+      ? this.waitAndNoteRandomDelay(printed, options.delay)
+      : printed
     acknowledger?.sendWhenRead({
       replies,
       taken: readyToAcknowledge,
@@ -154,33 +158,36 @@ class Printer implements Receiver {
     readyToAcknowledge?.then(resume, () => {})
   }
 
-  /** Waits for a random time after the messages were printed, and adds it to their line. */
-  private async waitRandomly(printed: Promise<void> | undefined, maximum: number): Promise<void> {
+  /** Waits for a random time after the messages were printed, and adds it to `unprintedAckLine`. */
+  private async waitAndNoteRandomDelay(
+    printed: Promise<void> | undefined,
+    maximum: number,
+  ): Promise<void> {
     const time = Math.random() * maximum
-    if (this.acknowledgementLine) this.acknowledgementLine += ` after ${goDuration(time)} delay`
+    if (this.unprintedAckLine) this.unprintedAckLine += ` after ${goDuration(time)} delay`
     await printed
     await delay(time)
   }
 
   private printAcknowledgementLine(): void {
-    if (this.acknowledgementLine) this.output.writeText(`${this.acknowledgementLine}\n\n`)
-    this.acknowledgementLine = ''
+    if (this.unprintedAckLine) this.output.writeText(`${this.unprintedAckLine}\n\n`)
+    this.unprintedAckLine = ''
   }
 
   /**
-   * Resolves when `work` is done, and the server has confirmed any acknowledgements.
+   * Resolves when `receiving` is done, and the server has confirmed any acknowledgements.
    *
    * @throws as Acknowledger.finish
    */
-  async finish(work: Promise<void>): Promise<void> {
+  async finish(receiving: Promise<void>): Promise<void> {
     const {acknowledger, options} = this
     const {timeout, reporter} = options
     if (!acknowledger) {
-      await work
+      await receiving
       return
     }
 
-    await acknowledger.finish(work, {
+    await acknowledger.finish(receiving, {
       timeout: () => timeout,
       confirmed: () => this.printAcknowledgementLine(),
       reporter,

@@ -1,7 +1,8 @@
-// A pipeline has one sink: a backup, a worker, or the output. The caller receives into it, and the
-// reception updates `limits`, which this file only checks at the end. A signal or a failed trigger
-// aborts `stop`. However receiving ends, `finish` stops the backup, the worker and the trigger, and
-// it returns a result only after the last message is written and the acknowledger has finished.
+// `openPipeline` opens everything that `subscribe` needs to process messages, whether they come
+// from subjects or from a stream. The sink takes the messages: it is a backup, a worker that runs
+// --command for each, or the output. The caller passes messages to the sink until one of the
+// `limits` is reached or `stop` is aborted, and hands the promise of that work to `finish`.
+// The trigger is the shell command of --trigger, which runs once the subscription exists.
 
 import type {Printing} from '#core/codecs/printing.ts'
 import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
@@ -10,7 +11,7 @@ import {OutputClosed} from '#core/output/stdout.ts'
 import type {BackupSink, CaptureResult} from './backup.ts'
 import {readCommand} from './command-flags.ts'
 import {checkEnd, checkExpected} from './expect.ts'
-import {hidesBodies, mayAcknowledge, printedKind, type SubscribeFlags} from './flags.ts'
+import {mayAcknowledge, printedKind, type SubscribeFlags, skipsDecoding} from './flags.ts'
 import type {SubscribeEnvironment} from './host.ts'
 import {planLimits} from './limits.ts'
 import type {LimitOptions} from './reception-limits.ts'
@@ -19,15 +20,15 @@ import {openSink} from './sinks.ts'
 import type {Worker} from './worker.ts'
 import {frameToMessage, type MessageSink} from './writers.ts'
 
-/** How long to wait for confirmed acknowledgements, normally and after an interruption. */
-const SETTLE_MS = 5000
-const INTERRUPTED_MS = 300
+/** How long to wait at the end until the server has confirmed the acknowledgements. */
+const ACK_TIMEOUT_MS = 5000
+const ACK_TIMEOUT_AFTER_INTERRUPT_MS = 300
 /** How long an interrupted command may take to write its backup to the disk. */
 const BACKUP_GRACE_MS = 30_000
 
 export type MessagePipeline = {
   sink: MessageSink
-  /** Which messages count and when to end. It also has the trigger, and the count so far. */
+  /** Which messages count, and when to end. Receiving starts its `trigger` and updates `tally`. */
   limits: LimitOptions
   /** Aborted by an interrupt, or when the command of --trigger fails. */
   stop: AbortSignal
@@ -55,7 +56,7 @@ export async function openPipeline(
 ): Promise<MessagePipeline> {
   const {interrupt} = host
   const printing = await host.codecs.printing(
-    hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
+    skipsDecoding(flags) ? {...flags, decode: 'none'} : flags,
     printedKind(flags),
   )
   const output = new OutputStream()
@@ -92,14 +93,15 @@ export async function openPipeline(
 }
 
 /**
- * If several things go wrong, the first of these is reported:
+ * Waits for the last message, and then stops the backup, the worker and the trigger, also after a
+ * failure. If several things go wrong, the first of these is reported:
  *
  * 1. A failure to receive, write or acknowledge messages.
  * 2. A failure of --trigger.
  * 3. Too few messages for --expect.
  * 4. An interrupt before the end that --terminate-at-end asks for.
  *
- * `throwIfTriggerOrExpectFailed` handles the cases in which 2 or 3 is reported instead of 1.
+ * `throwIfTriggerOrExpectFailed` has the exceptions to this order.
  */
 async function finish(receiving: Promise<void>, parts: PipelineParts) {
   const {host, flags, sink, limits, backup, worker, result} = parts
@@ -127,10 +129,10 @@ function waitForMessages(receiving: Promise<void>, parts: PipelineParts): Promis
   const written = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
   // A command that only prints ends as soon as the reader of stdout exits, even without another
   // message. One that does more goes on until a write fails. An acknowledger decides this itself.
-  const doesMoreThanPrint = result || savesMessages(flags) || flags.expect || limits.trigger
+  const doesMoreThanPrint = result || savesToFiles(flags) || flags.expect || limits.trigger
   if (!acknowledger) return doesMoreThanPrint ? written : output.untilReaderExits(written)
 
-  const timeout = () => (host.interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
+  const timeout = () => (host.interrupt.aborted ? ACK_TIMEOUT_AFTER_INTERRUPT_MS : ACK_TIMEOUT_MS)
   return acknowledger.finish(written, {timeout, reporter: host.reporter})
 }
 
@@ -171,7 +173,7 @@ async function openWorker(
     ...command,
     env: () => connections.exportSettings(),
     interruption,
-    stop,
+    abandonSignal: stop,
     reporter,
   })
 }
@@ -184,7 +186,7 @@ async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: Subscr
   const needsNoAck = createNoAckLookup(api)
   // A fixed number of messages is acknowledged once written, even if the reader of stdout exits.
   const isRequested = Boolean(flags.count ?? flags.expect)
-  const isSaved = savesMessages(flags)
+  const isSaved = savesToFiles(flags)
   return new Acknowledger(api.connection, {
     kind: '+ACK',
     isRequested,
@@ -193,4 +195,4 @@ async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: Subscr
   })
 }
 
-const savesMessages = ({dump = '-', backup}: SubscribeFlags) => dump !== '-' || backup !== undefined
+const savesToFiles = ({dump = '-', backup}: SubscribeFlags) => dump !== '-' || backup !== undefined

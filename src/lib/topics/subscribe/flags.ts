@@ -18,8 +18,8 @@ import {checkQueue, checkSubject} from '#core/message/subject.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
 import {COMMAND_CONTRADICTIONS, commandFlags, readCommand} from './command-flags.ts'
 
-/** Flags that say where in a stream to begin. */
-const starts = {
+/** Flags that say where in a stream to start. */
+const startFlags = {
   all: Flags.boolean({summary: 'Start with the first message of the stream'}),
   last: Flags.boolean({summary: 'Start with the last message'}),
   'last-per-subject': Flags.boolean({summary: 'Start with the last message of each subject'}),
@@ -28,7 +28,7 @@ const starts = {
   'start-sequence': sequenceFlag({summary: 'Start at this sequence'}),
 }
 
-const flags = {
+const declaredFlags = {
   queue: Flags.string({
     ...emptyMeansNotGiven,
     helpValue: 'NAME',
@@ -80,7 +80,7 @@ const flags = {
   'report-top': countFlag({summary: 'Number of subjects in a report'}),
   graph: Flags.boolean({summary: 'Plot the message rate in the terminal'}),
   stream: textFlag('NAME', 'Read this stream'),
-  ...starts,
+  ...startFlags,
   'terminate-at-end': Flags.boolean({
     char: 'T',
     summary:
@@ -121,38 +121,41 @@ const GROUPS = {
   'Counting messages': ['report-subjects', 'report-subscriptions', 'report-top', 'graph'],
 }
 
-export const subscribeFlags = withGroups(GROUPS, withDefaultsInHelp(flags, {'report-top': '10'}))
+export const subscribeFlags = withGroups(
+  GROUPS,
+  withDefaultsInHelp(declaredFlags, {'report-top': '10'}),
+)
 
-export type SubscribeFlags = FlagValues<typeof flags> & {json?: boolean}
+export type SubscribeFlags = FlagValues<typeof declaredFlags> & {json?: boolean}
 
-/** Flags that say where in a stream to start. */
-export const STARTS = Object.keys(starts) as (keyof typeof starts)[]
+export const STARTS = Object.keys(startFlags) as (keyof typeof startFlags)[]
 
 /** Flags that read a stream. */
-const STREAM = [...STARTS, 'stream', 'durable', 'direct'] as const
+const STREAM_FLAGS = [...STARTS, 'stream', 'durable', 'direct'] as const
 
 /** Flags that count messages instead of showing them. */
-const SUMMARIES = ['report-subjects', 'report-subscriptions', 'graph'] as const
+const COUNTING_FLAGS = ['report-subjects', 'report-subscriptions', 'graph'] as const
 
 const isAnyGiven = (flags: SubscribeFlags, names: readonly (keyof SubscribeFlags)[]): boolean =>
   names.some((name) => flags[name] !== undefined && flags[name] !== false)
 
-export const readsStream = (flags: SubscribeFlags): boolean => isAnyGiven(flags, STREAM)
+export const readsStream = (flags: SubscribeFlags): boolean => isAnyGiven(flags, STREAM_FLAGS)
 
-export const isSummary = (flags: SubscribeFlags): boolean => isAnyGiven(flags, SUMMARIES)
+export const onlyCountsMessages = (flags: SubscribeFlags): boolean =>
+  isAnyGiven(flags, COUNTING_FLAGS)
 
-/** The kind of messages that --format prints. */
+/** The kind of the messages, which determines the functions that --format offers. */
 export function printedKind(flags: SubscribeFlags) {
   if (flags.durable !== undefined) return 'delivered'
   return readsStream(flags) ? 'stored' : 'message'
 }
 
 /**
- * Whether bodies are not printed, or changed by a program. Then the --decode of a context does not
- * apply.
+ * Whether the context's default for --decode does not apply, because bodies are not printed or are
+ * passed to a program.
  */
-export const hidesBodies = (flags: SubscribeFlags): boolean =>
-  isSummary(flags) ||
+export const skipsDecoding = (flags: SubscribeFlags): boolean =>
+  onlyCountsMessages(flags) ||
   isAnyGiven(flags, ['dump', 'backup', 'headers-only', 'subjects-only', 'translate', 'command'])
 
 /**
@@ -160,16 +163,17 @@ export const hidesBodies = (flags: SubscribeFlags): boolean =>
  * those of a durable consumer.
  */
 export const mayAcknowledge = (flags: SubscribeFlags): boolean =>
-  flags.command === undefined && (flags.ack ?? (flags.durable !== undefined && !isSummary(flags)))
+  flags.command === undefined &&
+  (flags.ack ?? (flags.durable !== undefined && !onlyCountsMessages(flags)))
 
-const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
+const CONTRADICTIONS_BY_FLAG: Contradictions<SubscribeFlags> = {
   // --json prints one object per message, or one for a report.
   json: ['raw', 'dump', 'graph'],
   // With --dump, --raw changes nothing, and is allowed as in the Go client.
-  raw: ['headers-only', 'subjects-only', ...SUMMARIES, 'timestamp', 'delta-time'],
-  timestamp: ['delta-time', 'dump', ...SUMMARIES],
-  'delta-time': ['dump', ...SUMMARIES],
-  translate: ['headers-only', 'subjects-only', ...SUMMARIES],
+  raw: ['headers-only', 'subjects-only', ...COUNTING_FLAGS, 'timestamp', 'delta-time'],
+  timestamp: ['delta-time', 'dump', ...COUNTING_FLAGS],
+  'delta-time': ['dump', ...COUNTING_FLAGS],
+  translate: ['headers-only', 'subjects-only', ...COUNTING_FLAGS],
   format: [
     'json',
     'raw',
@@ -178,10 +182,10 @@ const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
     'dump',
     'headers-only',
     'subjects-only',
-    ...SUMMARIES,
+    ...COUNTING_FLAGS,
   ],
-  decode: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
-  schema: ['translate', 'dump', 'headers-only', 'subjects-only', ...SUMMARIES],
+  decode: ['translate', 'dump', 'headers-only', 'subjects-only', ...COUNTING_FLAGS],
+  schema: ['translate', 'dump', 'headers-only', 'subjects-only', ...COUNTING_FLAGS],
   // A backup has the messages as they were published.
   backup: [
     'raw',
@@ -193,10 +197,10 @@ const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
     'schema',
     'match-replies',
   ],
-  'match-replies': [...SUMMARIES, ...STREAM],
+  'match-replies': [...COUNTING_FLAGS, ...STREAM_FLAGS],
   // Stored messages have no reply subject and are not shared with a queue group.
-  queue: STREAM,
-  inbox: STREAM,
+  queue: STREAM_FLAGS,
+  inbox: STREAM_FLAGS,
   // The end is set before the trigger runs.
   'terminate-at-end': ['trigger'],
   new: ['terminate-at-end'],
@@ -209,19 +213,19 @@ const CONTRADICTIONS: Contradictions<SubscribeFlags> = {
     'subjects-only',
     'timestamp',
     'delta-time',
-    ...SUMMARIES,
+    ...COUNTING_FLAGS,
   ],
   // Ignored messages would never be acknowledged.
   durable: ['ignore-subject', 'expression'],
   // A message that is only counted must not be acknowledged.
-  ack: [...SUMMARIES, 'direct', 'expression'],
+  ack: [...COUNTING_FLAGS, 'direct', 'expression'],
   // A filter on bodies needs them, and replies belong to their requests.
   expression: ['headers-only', 'subjects-only', 'match-replies'],
 }
 
 export const contradictions = [
-  CONTRADICTIONS,
-  atMostOne(['dump', 'backup', 'headers-only', 'subjects-only', ...SUMMARIES]),
+  CONTRADICTIONS_BY_FLAG,
+  atMostOne(['dump', 'backup', 'headers-only', 'subjects-only', ...COUNTING_FLAGS]),
   atMostOne(STARTS),
 ]
 
@@ -240,17 +244,18 @@ export function checkSubscribeFlags(subjects: string[], flags: SubscribeFlags): 
   }
 
   if (flags.queue !== undefined) checkQueue(flags.queue)
+  // These two parsers are called only for their errors.
   if (flags.translate !== undefined) splitCommand(flags.translate, '--translate')
   readCommand(flags)
   checkExpect(flags)
-  checkStream(subjects, flags)
-  const [first] = subjects
-  if (first === undefined && !flags.inbox && flags.stream === undefined) {
+  checkStreamFlags(subjects, flags)
+  const [firstSubject] = subjects
+  if (firstSubject === undefined && !flags.inbox && flags.stream === undefined) {
     throw new MissingArgument('no subject given', 'give one or more subjects, or --inbox')
   }
-  if (first !== undefined && flags.inbox) {
+  if (firstSubject !== undefined && flags.inbox) {
     throw new UsageError(
-      `--inbox and the subject ${JSON.stringify(first)} contradict each other`,
+      `--inbox and the subject ${JSON.stringify(firstSubject)} contradict each other`,
       'give one of them',
     )
   }
@@ -270,7 +275,7 @@ function checkExpect({expect, count}: SubscribeFlags): void {
   }
 }
 
-function checkStream(subjects: string[], flags: SubscribeFlags): void {
+function checkStreamFlags(subjects: string[], flags: SubscribeFlags): void {
   const {ack, durable, direct, stream} = flags
   if (durable !== undefined && subjects.length > 0) {
     throw new UsageError(

@@ -1,7 +1,8 @@
-// Receives Core NATS messages. The subscriptions are tapped: they bypass nats.js, and call the
-// `Listener` directly. It gets `message` for each message, `chunk` after all those of one read of
-// the socket, and `error` if a subscription is refused or one of these methods throws. While the
-// recipient is `busy`, the socket is not read, and messages wait at the server.
+// A `Reception` subscribes to Core NATS subjects, numbers the messages, and passes them to a
+// `Recipient`. For speed, `tapSubscription` bypasses nats.js and calls the reception directly:
+// `message` for each message, `chunk` after all those of one read of the socket, and `error` if a
+// subscription is refused or one of these methods throws. While the recipient is `busy`, the socket
+// is not read, and messages wait at the server.
 import {deferred, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
@@ -17,13 +18,13 @@ import {type LimitOptions, ReceptionLimits} from './reception-limits.ts'
 const DRAIN_MS = 400
 /** The oldest requests without a reply are forgotten beyond this number. */
 const MAX_OPEN_REQUESTS = 100_000
-/** If the connection is lost this soon after a pause, the pause is the reason. */
-const SLOW_MS = 1000
+/** If the connection is lost this soon after a pause of reading, the pause is the reason. */
+const SLOW_CONSUMER_WINDOW_MS = 1000
 
 export type ReceptionOptions = LimitOptions & {
   subjects: string[]
   queue?: string
-  /** Where to receive replies to the received requests: `_INBOX.>`. */
+  /** For --match-replies: the subject of the replies to the received requests, `_INBOX.>`. */
   replies?: string
 }
 
@@ -49,13 +50,13 @@ export type Hooks = {
   reporter: Reporter
   /** The server refused a subscription. Returns whether to continue without it. */
   refused?(error: unknown): boolean
-  /** The connection is back; messages of the last milliseconds are missing. */
+  /** The connection is back after an outage of this duration, whose messages are missing. */
   missed?(milliseconds: number): void
 }
 
 /** Subscribes, and passes messages to the recipient until a limit, an interruption or a failure. */
 export class Reception implements Listener {
-  private readonly plan: ReceptionOptions
+  private readonly options: ReceptionOptions
   private readonly recipient: Recipient
   private readonly hooks: Hooks
   private readonly limits: ReceptionLimits
@@ -68,20 +69,22 @@ export class Reception implements Listener {
   private readonly outages = new Outages()
   private nc!: NatsConnection
   /** The ID of the subscription for --match-replies; -1 without that flag. */
-  private repliesSid = -1
+  private replySubscriptionId = -1
+  /** Whether the socket is not read, because the recipient is busy. Only `chunk` changes it. */
   private isPaused = false
   /** The `performance.now()` at which the last pause ended. */
   private resumedAt = Number.NEGATIVE_INFINITY
+  /** Set a little after `ended`: after an interrupt, messages in flight are still passed on. */
   private isClosed = false
 
-  constructor(plan: ReceptionOptions, recipient: Recipient, hooks: Hooks) {
-    this.plan = plan
+  constructor(options: ReceptionOptions, recipient: Recipient, hooks: Hooks) {
+    this.options = options
     this.recipient = recipient
     this.hooks = hooks
     // `run` reports a rejection. This keeps Node from treating it as unhandled before that.
     this.ended.catch(() => {})
     // The limits end the reception after --wait, and do not count the time of a pause.
-    this.limits = new ReceptionLimits(plan, this.ended.resolve, () => this.isPaused)
+    this.limits = new ReceptionLimits(options, this.ended.resolve, () => this.isPaused)
   }
 
   async run(nc: NatsConnection, interrupt: AbortSignal): Promise<void> {
@@ -130,7 +133,7 @@ export class Reception implements Listener {
   }
 
   private subscribe(nc: NatsConnection): Subscription[] {
-    const {subjects, queue, count, replies, ignore, isWanted} = this.plan
+    const {subjects, queue, count, replies, ignore, isWanted} = this.options
     // With a limit at the server, surplus messages go to other members of the queue group.
     const max = count > 0 && ignore.length === 0 && !isWanted ? count : undefined
     const subscriptions = subjects.map((subject) => {
@@ -142,7 +145,7 @@ export class Reception implements Listener {
     if (replies) {
       const subscription = tapSubscription(nc, replies, this)
       subscriptions.push(subscription)
-      this.repliesSid = subscription.getID()
+      this.replySubscriptionId = subscription.getID()
     }
 
     return subscriptions
@@ -150,13 +153,13 @@ export class Reception implements Listener {
 
   message(frame: Frame): void {
     if (this.isClosed) return
-    if (frame.sid === this.repliesSid) {
-      const request = this.openRequests.get(frame.subject)
-      if (request === undefined) return
+    if (frame.sid === this.replySubscriptionId) {
+      const requestNumber = this.openRequests.get(frame.subject)
+      if (requestNumber === undefined) return
       this.openRequests.delete(frame.subject)
-      this.deliver(frame, request, true)
+      this.deliver(frame, requestNumber, true)
     } else if (this.limits.accept(frame)) {
-      const matchesReplies = this.repliesSid >= 0
+      const matchesReplies = this.replySubscriptionId >= 0
       const hasReplySubject = frame.replyEnd > frame.replyStart
       if (matchesReplies && hasReplySubject) this.expectReply(frame.reply)
       this.deliver(frame, this.limits.received, false)
@@ -200,13 +203,14 @@ export class Reception implements Listener {
     if (!this.hooks.refused?.(thrown)) this.ended.reject(thrown)
   }
 
-  private onDisconnected(silence: number): void {
+  private onDisconnected(silenceMs: number): void {
     if (this.isClosed) return
 
     // A server buffers a limited amount for a connection that does not read, and then closes it
     // without an error.
-    const isSlowConsumer = this.isPaused || performance.now() - this.resumedAt <= SLOW_MS
-    this.outages.begin(silence, isSlowConsumer)
+    const isSlowConsumer =
+      this.isPaused || performance.now() - this.resumedAt <= SLOW_CONSUMER_WINDOW_MS
+    this.outages.begin(silenceMs, isSlowConsumer)
     if (isSlowConsumer) {
       this.hooks.reporter.inform(
         'The output is read too slowly (slow consumer): the server closed the connection, and messages were lost',
@@ -223,31 +227,31 @@ export class Reception implements Listener {
 /** Counts the outages of a connection, for a summary at the end. */
 class Outages {
   private count = 0
-  private asSlowConsumer = 0
+  private slowConsumerCount = 0
   private totalMs = 0
   /** The `performance.now()` at which the current outage began; 0 without one. */
-  private since = 0
+  private currentStart = 0
 
-  /** @param silence for how long (ms) the server was silent before the loss was noticed */
-  begin(silence: number, isSlowConsumer: boolean): void {
+  /** @param silenceMs for how long the server was already silent when the outage was noticed */
+  begin(silenceMs: number, isSlowConsumer: boolean): void {
     this.count++
-    if (isSlowConsumer) this.asSlowConsumer++
-    this.since = performance.now() - silence
+    if (isSlowConsumer) this.slowConsumerCount++
+    this.currentStart = performance.now() - silenceMs
   }
 
   /** Returns its duration in milliseconds. */
   end(): number {
-    const milliseconds = performance.now() - this.since
+    const milliseconds = performance.now() - this.currentStart
     this.totalMs += milliseconds
-    this.since = 0
+    this.currentStart = 0
     return milliseconds
   }
 
   summarize(): string | undefined {
     if (this.count === 0) return undefined
-    if (this.since > 0) this.end()
+    if (this.currentStart > 0) this.end()
 
-    const slow = this.asSlowConsumer
+    const slow = this.slowConsumerCount
     const reason = slow > 0 ? ` (${formatTimes(slow)} because the output was read too slowly)` : ''
     return `The connection was lost ${formatTimes(this.count)}${reason}, for ${duration(this.totalMs)} in total: messages published meanwhile are missing`
   }

@@ -26,43 +26,49 @@ export type ReportOptions = {
   bySubscription: boolean
   /** Also draw the table every second. */
   live: boolean
+  /** Print no table at all, because the caller prints `result` as JSON. */
   silent: boolean
 }
 
 /** Counts messages and bytes by subject, and shows those with the most. */
 export class Report implements MessageSink {
   private readonly options: ReportOptions
-  private readonly counts = new Map<string, Count>()
-  private readonly bySubscription = new Map<number, Count>()
-  private readonly others: Count = {subject: 'others', messages: 0, bytes: 0}
+  /** All counts. The key is the subject read as Latin-1, or the ID of the subscription. */
+  private readonly countsByKey = new Map<string, Count>()
+  /** With `bySubscription`: the same counts, found without creating a string for each message. */
+  private readonly countsBySubscriptionId = new Map<number, Count>()
+  private readonly beyondMaxSubjects: Count = {subject: 'others', messages: 0, bytes: 0}
   private readonly screen: LiveScreen | undefined
   private readonly timer: NodeJS.Timeout | undefined
-  private last: Count | undefined
-  private lastKey = Buffer.alloc(0)
+  /** The count that `findOrAddCount` last took from `countsByKey`, and the bytes of its subject. */
+  private previousCount: Count | undefined
+  private previousSubject = Buffer.alloc(0)
 
   constructor(options: ReportOptions) {
     this.options = options
     if (!options.live || options.silent) return
     const screen = new LiveScreen()
     this.screen = screen
-    this.timer = setInterval(() => screen.draw(this.table()), REDRAW_MS)
+    this.timer = setInterval(() => screen.draw(this.renderReport()), REDRAW_MS)
   }
 
   subscribed(id: number, subject: string): void {
-    if (this.options.bySubscription) this.bySubscription.set(id, this.add(`${id}`, subject))
+    if (this.options.bySubscription) {
+      this.countsBySubscriptionId.set(id, this.addCount(`${id}`, subject))
+    }
   }
 
   message(frame: Frame): void {
     const count = this.options.bySubscription
-      ? this.bySubscription.get(frame.sid)!
-      : this.findCount(frame)
+      ? this.countsBySubscriptionId.get(frame.sid)!
+      : this.findOrAddCount(frame)
     count.messages++
     count.bytes += frame.end - frame.start
   }
 
   async end(): Promise<void> {
     this.close()
-    if (!this.options.silent) write(styled`${this.table()}\n\n`)
+    if (!this.options.silent) write(styled`${this.renderReport()}\n\n`)
   }
 
   close(): void {
@@ -71,17 +77,17 @@ export class Report implements MessageSink {
   }
 
   get result(): ReportResult {
-    const sorted = [...this.counts.values()].sort(
+    const sorted = [...this.countsByKey.values()].sort(
       (a, b) => b.messages - a.messages || b.bytes - a.bytes || (a.subject < b.subject ? -1 : 1),
     )
-    const all = this.others.messages > 0 ? [...sorted, this.others] : sorted
+    const all = this.beyondMaxSubjects.messages > 0 ? [...sorted, this.beyondMaxSubjects] : sorted
     return {
       subjects: sorted.slice(0, this.options.top),
       total: {subjects: sorted.length, ...sum(all)},
     }
   }
 
-  private table(): Span {
+  private renderReport(): Span {
     const {top} = this.options
     const {subjects, total} = this.result
     const rows = subjects.map((count) => [
@@ -93,11 +99,15 @@ export class Report implements MessageSink {
     const title = top === 1 ? 'Top Subject Report' : `Top ${top} Active Subjects Report`
     const totals = ['Totals', formatNumber(total.messages), bytes(total.bytes)]
 
-    const hidden = total.subjects - subjects.length
-    if (hidden > 0) {
+    const hiddenSubjects = total.subjects - subjects.length
+    if (hiddenSubjects > 0) {
       const shown = sum(subjects)
       const messages = formatNumber(total.messages - shown.messages)
-      rows.push([`(${formatNumber(hidden)} more)`, messages, bytes(total.bytes - shown.bytes)])
+      rows.push([
+        `(${formatNumber(hiddenSubjects)} more)`,
+        messages,
+        bytes(total.bytes - shown.bytes),
+      ])
     }
 
     return renderTable(title, ['Subject', 'Message Count', 'Bytes'], rows, {
@@ -106,30 +116,36 @@ export class Report implements MessageSink {
     })
   }
 
-  /** Avoids creating a string if the subject is the same as before. */
-  private findCount({chunk, subjectStart, subjectEnd}: Frame): Count {
+  /** The count of a message's subject. If the subject is the previous one, no string is created. */
+  private findOrAddCount({chunk, subjectStart, subjectEnd}: Frame): Count {
     if (
-      this.last &&
-      chunk.compare(this.lastKey, 0, this.lastKey.length, subjectStart, subjectEnd) === 0
+      this.previousCount &&
+      chunk.compare(
+        this.previousSubject,
+        0,
+        this.previousSubject.length,
+        subjectStart,
+        subjectEnd,
+      ) === 0
     ) {
-      return this.last
+      return this.previousCount
     }
 
     const key = chunk.toString('latin1', subjectStart, subjectEnd)
-    let count = this.counts.get(key)
+    let count = this.countsByKey.get(key)
     if (!count) {
-      if (this.counts.size >= MAX_SUBJECTS) return this.others
-      count = this.add(key, chunk.toString('utf8', subjectStart, subjectEnd))
+      if (this.countsByKey.size >= MAX_SUBJECTS) return this.beyondMaxSubjects
+      count = this.addCount(key, chunk.toString('utf8', subjectStart, subjectEnd))
     }
 
-    this.last = count
-    this.lastKey = Buffer.from(chunk.subarray(subjectStart, subjectEnd))
+    this.previousCount = count
+    this.previousSubject = Buffer.from(chunk.subarray(subjectStart, subjectEnd))
     return count
   }
 
-  private add(key: string, subject: string): Count {
+  private addCount(key: string, subject: string): Count {
     const count = {subject, messages: 0, bytes: 0}
-    this.counts.set(key, count)
+    this.countsByKey.set(key, count)
     return count
   }
 }
@@ -139,25 +155,25 @@ const sum = (counts: Count[]) => ({
   bytes: counts.reduce((total, {bytes}) => total + bytes, 0),
 })
 
-type Rate = {subject: string; messages: number; history: number[]}
+type Rate = {subject: string; messagesSinceDraw: number; perSecondHistory: number[]}
 
 /** Plots the message rate of each subscription in the terminal. */
 export class Graph implements MessageSink {
   private readonly rates = new Map<number, Rate>()
   private readonly screen = new LiveScreen()
   private readonly timer: NodeJS.Timeout
-  private last = performance.now()
+  private drawnAt = performance.now()
 
   constructor() {
     this.timer = setInterval(() => this.draw(), 1000)
   }
 
   subscribed(id: number, subject: string): void {
-    this.rates.set(id, {subject, messages: 0, history: []})
+    this.rates.set(id, {subject, messagesSinceDraw: 0, perSecondHistory: []})
   }
 
   message(frame: Frame): void {
-    this.rates.get(frame.sid)!.messages++
+    this.rates.get(frame.sid)!.messagesSinceDraw++
   }
 
   async end(): Promise<void> {
@@ -171,15 +187,15 @@ export class Graph implements MessageSink {
 
   private draw(): void {
     const now = performance.now()
-    const seconds = (now - this.last) / 1000
-    this.last = now
+    const seconds = (now - this.drawnAt) / 1000
+    this.drawnAt = now
     const size = {width: columns(), height: Math.floor(rows() / this.rates.size) - 2}
 
     const plots = [...this.rates.values()].map((rate) => {
-      rate.history.push(rate.messages / seconds)
-      rate.messages = 0
-      rate.history = rate.history.slice(-plotCapacity(size.width))
-      return plot(rate.history, `${rate.subject} / second`, size)
+      rate.perSecondHistory.push(rate.messagesSinceDraw / seconds)
+      rate.messagesSinceDraw = 0
+      rate.perSecondHistory = rate.perSecondHistory.slice(-plotCapacity(size.width))
+      return plot(rate.perSecondHistory, `${rate.subject} / second`, size)
     })
     this.screen.draw(plots.join('\n\n'))
   }

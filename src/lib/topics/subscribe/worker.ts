@@ -1,8 +1,9 @@
 // --command runs a program for each message of a consumer, and acknowledges by its exit code. A job
-// is a message that waits for the program, or has it running. Jobs run one at a time. A worker can
-// end early in two ways. It drains after SIGTERM with --drain-timeout: the consumer is asked for no
-// more messages, and all jobs are finished. Or it abandons the jobs after an interrupt or `stop`:
-// the program is killed, and no further message is acknowledged.
+// is a message that waits for the program, or has it running. Jobs run one at a time.
+// A worker can end early in two ways:
+// - It drains, after SIGTERM with --drain-timeout: it gets no more messages, and finishes all jobs.
+// - It abandons the jobs, after an interrupt or a call of `stop`: it kills the program, and
+//   acknowledges no further message.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Variables} from '#core/connection/variables.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -34,12 +35,12 @@ type WorkerOptions = MessageCommand & {
   /** The connection settings, for the program. A reconnect can renew their secrets. */
   env: () => Promise<Variables>
   interruption: Interruption
-  /** Abandons the jobs, in place of `interruption.signal`. */
-  stop?: AbortSignal
+  /** Makes the worker abandon its jobs. The default is `interruption.signal`. */
+  abandonSignal?: AbortSignal
   reporter: Reporter
 }
 
-const STDOUT = 1
+const STDOUT_FD = 1
 const LAST_DELIVERY = 'that was its last delivery'
 
 type Job = Pick<Delivered, 'sequence' | 'deliveries'> & {message: Message; reply: string}
@@ -63,17 +64,17 @@ export class Worker implements MessageSink {
    */
   working: Promise<void> | undefined
 
-  /** Aborted when the source of messages is to drain. `useConsumer` sets it for --drain-timeout. */
+  /** Tells `Pull` or `Push` to get no more messages. `useConsumer` sets it for --drain-timeout. */
   drain: AbortSignal | undefined
-  private readonly stopped = new AbortController()
-  /** Aborted by `options.stop` (by default, an interrupt), or by the method `stop`. */
+  private readonly stopCalled = new AbortController()
+  /** Aborted by `options.abandonSignal` or `stopCalled`. */
   private readonly abandoned: AbortSignal
 
   constructor(options: WorkerOptions) {
     this.options = options
     this.abandoned = AbortSignal.any([
-      options.stop ?? options.interruption.signal,
-      this.stopped.signal,
+      options.abandonSignal ?? options.interruption.signal,
+      this.stopCalled.signal,
     ])
     // Report at once, and not when the program has ended: a second signal ends this process sooner.
     this.abandoned.addEventListener('abort', () => {
@@ -93,16 +94,16 @@ export class Worker implements MessageSink {
   }
 
   message(frame: Frame, {from}: Details): void {
-    if (from) this.add(frame, from.delivered)
+    if (from) this.addJob(frame, from.delivered)
   }
 
   /** Queues a job. Its body is copied, because a frame is valid only during this call. */
-  add(frame: Frame, {sequence, deliveries}: Delivered): void {
+  addJob(frame: Frame, {sequence, deliveries}: Delivered): void {
     const message = {...frameToMessage(frame), data: Buffer.from(frame.body)}
     this.jobs.push({message, reply: frame.reply, sequence, deliveries})
     this.working ??= this.processJobs()
 
-    // The source or `end` reports the error.
+    // An error is reported by whoever awaits `working`: `Pull`, `Push` or `end`.
     this.working.catch(() => {})
   }
 
@@ -116,15 +117,15 @@ export class Worker implements MessageSink {
     await this.working
     if (this.failedJobs === 0) return
 
-    const share = `${formatNumber(this.failedJobs)} of ${counted(this.finishedJobs, 'message')}`
-    throw new CliError(`--command: ${this.options.argv[0]} failed for ${share}`, {
+    const failedOfAll = `${formatNumber(this.failedJobs)} of ${counted(this.finishedJobs, 'message')}`
+    throw new CliError(`--command: ${this.options.argv[0]} failed for ${failedOfAll}`, {
       exitCode: ExitCode.Partial,
     })
   }
 
   /** Ends a running program, and does not acknowledge its message. */
   async stop(): Promise<void> {
-    this.stopped.abort()
+    this.stopCalled.abort()
     await this.working?.catch(() => {})
     this.output.close()
   }
@@ -162,7 +163,7 @@ export class Worker implements MessageSink {
     try {
       for (let job = jobs[0]; job; job = jobs[0]) {
         const exit = await this.runProgram(job)
-        const acknowledgement = this.finishJob(job, exit)
+        const acknowledgement = this.reportExitAndChooseAck(job, exit)
 
         // Remove the job first: a later "in progress" would replace the delay of --nak-delay.
         jobs.shift()
@@ -205,7 +206,7 @@ export class Worker implements MessageSink {
       NATS_REQUEST_SEQUENCE: String(sequence),
       NATS_REQUEST_DELIVERIES: String(deliveries),
     }
-    const stdout = output.stdoutCopy ?? STDOUT
+    const stdout = output.stdoutCopy ?? STDOUT_FD
 
     let exit: ChildExit
     this.runningJob = job
@@ -228,7 +229,7 @@ export class Worker implements MessageSink {
   }
 
   /** Counts a job, reports a failure of its program, and returns the acknowledgement to send. */
-  private finishJob(job: Job, {code, signal}: ChildExit): string {
+  private reportExitAndChooseAck(job: Job, {code, signal}: ChildExit): string {
     this.finishedJobs++
     const failure = describeFailure(code, signal)
     if (!failure) return '+ACK'
@@ -268,19 +269,19 @@ export async function processMessages(
   const worker = new Worker(options)
   worker.useConsumer(api, info)
   const receiver = {
-    message: (frame: Frame, delivered: Delivered) => worker.add(frame, delivered),
+    message: (frame: Frame, delivered: Delivered) => worker.addJob(frame, delivered),
     get busy() {
       return worker.working
     },
   }
 
   const {interruption, count} = options
-  const source = {...options, interrupt: interruption.signal, drain: worker.drain}
+  const readOptions = {...options, interrupt: interruption.signal, drain: worker.drain}
   try {
     if (isPush(info.config)) {
-      await new Push(api, info, receiver, source).run()
+      await new Push(api, info, receiver, readOptions).run()
     } else {
-      const pull = new Pull(api, info, receiver, {...source, timeout: api.timeout, batch: 1})
+      const pull = new Pull(api, info, receiver, {...readOptions, timeout: api.timeout, batch: 1})
       await pull.run()
       // A signal before `count` messages is an error. For a push consumer it is the normal end.
       if (pull.received < count && interruption.reason) throw interruption.reason

@@ -1,3 +1,5 @@
+// Finds the streams or consumers that a command such as `stream rm` acts on. Its arguments are
+// called words here, because each can be a name or a pattern with `*` and `?`.
 import {existsSync} from 'node:fs'
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {NotFoundError, UsageError} from '#core/base/errors.ts'
@@ -56,7 +58,7 @@ export function refuseForcedWildcard(words: string[], {force}: {force?: boolean}
 
 type Kind = 'stream' | 'consumer'
 
-const HINTS: {[kind in Kind]: string} = {
+const LIST_HINTS: {[kind in Kind]: string} = {
   stream: '`nats stream ls` lists the streams; --all includes those of buckets and object stores',
   consumer: '`nats consumer ls STREAM` lists them',
 }
@@ -67,7 +69,7 @@ const HINTS: {[kind in Kind]: string} = {
  *
  * @param find returns undefined if the name does not exist
  */
-async function areSeveral(
+async function maySelectSeveral(
   words: string[],
   find: (name: string) => Promise<unknown>,
 ): Promise<boolean> {
@@ -77,7 +79,7 @@ async function areSeveral(
 }
 
 export const selectsMultipleStreams = (api: JetStreamApi, words: string[]): Promise<boolean> =>
-  areSeveral(words, (name) => ifFound(streamInfo(api, name)))
+  maySelectSeveral(words, (name) => ifFound(streamInfo(api, name)))
 
 /** Whether words must be resolved with `selectConsumers`, because they are not a single name. */
 export const selectsMultipleConsumers = (
@@ -85,7 +87,7 @@ export const selectsMultipleConsumers = (
   stream = '',
   words: string[] = [],
 ): Promise<boolean> =>
-  areSeveral(words, (name) => {
+  maySelectSeveral(words, (name) => {
     checkName('stream', stream)
     return ifFound(consumerInfo(api, stream, name))
   })
@@ -94,7 +96,7 @@ export const selectsMultipleConsumers = (
  * The streams that words select, sorted by name. Patterns select the streams of buckets and object
  * stores only with `all`, or if the pattern has the prefix of such a stream, as `KV_*` does.
  *
- * @throws as select and findAll
+ * @throws as expandPatterns and requestInfos
  */
 export async function selectStreams(
   api: JetStreamApi,
@@ -102,9 +104,9 @@ export async function selectStreams(
   {all, reporter}: {all?: boolean; reporter: Reporter},
 ): Promise<StreamInfo[]> {
   const existing = words.some(isPattern) ? await streamNames(api) : []
-  const usual = existing.filter((name) => !isSystemStream(name))
-  const names = select('stream', words, (pattern) =>
-    all || isSystemStream(pattern) ? existing : usual,
+  const withoutSystemStreams = existing.filter((name) => !isSystemStream(name))
+  const names = expandPatterns('stream', words, (pattern) =>
+    all || isSystemStream(pattern) ? existing : withoutSystemStreams,
   )
 
   // A word that is an existing name was not used as a pattern.
@@ -117,7 +119,7 @@ export async function selectStreams(
       `Omitted ${counted(omitted, 'stream')} of buckets, object stores or MQTT (--all includes them)`,
     )
   }
-  return findAll(
+  return requestInfos(
     'stream',
     names,
     (name) => streamInfo(api, name),
@@ -129,7 +131,7 @@ export async function selectStreams(
  * The consumers of a stream that words select, sorted by name. Patterns skip the consumers that the
  * server has created for sources and mirrors.
  *
- * @throws as select and findAll
+ * @throws as expandPatterns and requestInfos
  */
 export async function selectConsumers(
   api: JetStreamApi,
@@ -137,38 +139,46 @@ export async function selectConsumers(
   words: string[],
 ): Promise<ConsumerInfo[]> {
   checkName('stream', stream)
-  const list = () => consumerNames(api, stream)
-  const existing = words.some(isPattern) ? await list() : []
+  const listNames = () => consumerNames(api, stream)
+  const existing = words.some(isPattern) ? await listNames() : []
 
   // Clusters return an empty list for a stream that does not exist.
   if (existing.length === 0) await checkExists(api, stream)
   const skipped = existing
     .filter((name) => isConsumerOfCopy(name) && !words.includes(name))
     .filter((name) => words.some((word) => matches(word, name)))
-  const shown = shortList(skipped).join(', ')
-  if (shown) api.reporter.inform(`Patterns skip the consumers of sources and mirrors: ${shown}`)
-  const names = select('consumer', words, () => existing.filter((name) => !skipped.includes(name)))
-  return findAll('consumer', names, (name) => consumerInfo(api, stream, name), list)
+  const skippedText = shortList(skipped).join(', ')
+  if (skippedText) {
+    api.reporter.inform(`Patterns skip the consumers of sources and mirrors: ${skippedText}`)
+  }
+  const names = expandPatterns('consumer', words, () =>
+    existing.filter((name) => !skipped.includes(name)),
+  )
+  return requestInfos('consumer', names, (name) => consumerInfo(api, stream, name), listNames)
 }
 
 /**
  * The names that words select, sorted. A word that is an existing name is not used as a pattern.
  *
- * @param offered the existing names that a pattern can select
+ * @param listCandidates the existing names that a pattern can select
  * @throws NotFoundError (3) for a pattern without a match; UsageError for an invalid name
  */
-function select(kind: Kind, words: string[], offered: (pattern: string) => string[]): string[] {
+function expandPatterns(
+  kind: Kind,
+  words: string[],
+  listCandidates: (pattern: string) => string[],
+): string[] {
   const selected = words.flatMap((word) => {
-    const names = isPattern(word) ? offered(word) : []
-    if (!isPattern(word) || names.includes(word)) {
+    const candidates = isPattern(word) ? listCandidates(word) : []
+    if (!isPattern(word) || candidates.includes(word)) {
       refuseFile(word)
       checkName(kind, word)
       return [word]
     }
 
-    const found = names.filter((name) => matches(word, name))
+    const found = candidates.filter((name) => matches(word, name))
     if (found.length === 0) {
-      throw new NotFoundError(`no ${kind} matches ${quote(word)}`, HINTS[kind])
+      throw new NotFoundError(`no ${kind} matches ${quote(word)}`, LIST_HINTS[kind])
     }
 
     return found
@@ -176,11 +186,14 @@ function select(kind: Kind, words: string[], offered: (pattern: string) => strin
   return [...new Set(selected)].sort()
 }
 
-const UNQUOTED = 'write patterns in quotes; without them, the shell replaces them with file names'
+const UNQUOTED_PATTERN_HINT =
+  'write patterns in quotes; without them, the shell replaces them with file names'
 
 /** @throws UsageError for the name of an existing file that is not a valid name on the server */
 function refuseFile(word: string): void {
-  if (!isName(word) && existsSync(word)) throw new UsageError(`${quote(word)} is a file`, UNQUOTED)
+  if (!isName(word) && existsSync(word)) {
+    throw new UsageError(`${quote(word)} is a file`, UNQUOTED_PATTERN_HINT)
+  }
 }
 
 /**
@@ -188,25 +201,29 @@ function refuseFile(word: string): void {
  *
  * @throws NotFoundError (3) that lists all names that do not exist
  */
-async function findAll<T>(
+async function requestInfos<T>(
   kind: Kind,
   names: string[],
-  find: (name: string) => Promise<T>,
-  list: () => Promise<string[]>,
+  requestInfo: (name: string) => Promise<T>,
+  listNames: () => Promise<string[]>,
 ): Promise<T[]> {
-  const found = await mapConcurrently(names, CONCURRENCY.requests, (name) => ifFound(find(name)))
+  const found = await mapConcurrently(names, CONCURRENCY.requests, (name) =>
+    ifFound(requestInfo(name)),
+  )
   const missing = names.filter((_, i) => found[i] === undefined)
   if (missing.length === 0) return found as T[]
 
-  const hint = missing.some((name) => existsSync(name)) ? UNQUOTED : HINTS[kind]
+  const hint = missing.some((name) => existsSync(name)) ? UNQUOTED_PATTERN_HINT : LIST_HINTS[kind]
   throw new NotFoundError(
     `${kind}${missing.length === 1 ? '' : 's'} not found: ${missing.join(', ')}`,
     hint,
     async () => {
-      const others = (await list()).filter((name) => !names.includes(name))
-      const near = new Set(missing.flatMap((name) => findSimilarIgnoringCase(name, others) ?? []))
-      return near.size > 0 && hint !== UNQUOTED
-        ? `did you mean ${[...near].join(', ')}?`
+      const others = (await listNames()).filter((name) => !names.includes(name))
+      const similar = new Set(
+        missing.flatMap((name) => findSimilarIgnoringCase(name, others) ?? []),
+      )
+      return similar.size > 0 && hint !== UNQUOTED_PATTERN_HINT
+        ? `did you mean ${[...similar].join(', ')}?`
         : undefined
     },
   )

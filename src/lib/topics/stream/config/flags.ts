@@ -1,7 +1,7 @@
-// The flags of `stream add`, `edit` and `copy`, and `buildStream`, which applies their values.
-// Besides the options of oclif, a flag can declare `FlagFacts`, mostly on how to read values that
-// were copied from `stream info` or JSON: `spellings` maps other words to values, and `translate`
-// replaces, keeps or refuses the token of the flag. For a limit, `meaning` explains -1 in the help.
+// This file declares the flags of `stream add`, `edit` and `copy`. `buildStream` applies their
+// values to the configuration of a stream. `withFacts` adds options that oclif does not have:
+// `spellings` maps other words to values, and `translate` can replace or refuse a flag as it was
+// typed. The `meaning` of a limit is what the help says about -1.
 import {ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
@@ -51,8 +51,8 @@ const sizeLimitFlag = sizeLimit(-1)
 
 const negatableFlag = (summary: string) => Flags.boolean({allowNo: true, summary})
 
-/** `stream info` prints two settings as "New Per Subject". */
-const translateDiscard: FlagFacts['translate'] = (token) => {
+/** Reads "New Per Subject", as `stream info` prints it, as --discard new --discard-per-subject. */
+const expandNewPerSubject: FlagFacts['translate'] = (token) => {
   if (normalizeSpelling(token.value) !== 'newpersubject') return 'keep'
   return [
     {...token, value: 'new'},
@@ -60,8 +60,8 @@ const translateDiscard: FlagFacts['translate'] = (token) => {
   ]
 }
 
-/** In other brokers, retention is a time. */
-const refuseAge: FlagFacts['translate'] = ({value}) => {
+/** In other brokers, retention is a time. Users who give one are pointed to --max-age. */
+const refuseDuration: FlagFacts['translate'] = ({value}) => {
   if (!parseMilliseconds(value)) return 'keep'
   throw new UsageError(
     `--retention takes limits, interest or workqueue, not ${quote(value)}`,
@@ -95,14 +95,14 @@ export const streamFlags = {
       summary:
         'Retention policy: keep messages up to the limits, while consumers need them, or until acknowledged once (work queue)',
     }),
-    {translate: refuseAge},
+    {translate: refuseDuration},
   ),
   discard: withFacts(
     Flags.string({
       options: ['new', 'old'],
       summary: 'Discard policy at a limit: reject new messages or delete old ones',
     }),
-    {translate: translateDiscard},
+    {translate: expandNewPerSubject},
   ),
   'discard-per-subject': negatableFlag(
     'With --discard new, also reject messages above --max-msgs-per-subject',
@@ -286,6 +286,7 @@ function changeSubjects({name, subjects, sources}: StreamConfig, options: Stream
  */
 export function withDuplicateWindow(config: StreamConfig): StreamConfig {
   if (!config.sources?.length || !config.subjects?.length) return config
+  // The field is present but undefined if the user has chosen the default of the server.
   return 'duplicate_window' in config
     ? config
     : {...config, duplicate_window: defaultDuplicateWindow(config)}

@@ -1,7 +1,7 @@
-// The prompts of `stream add`. A question is open if it applies and its option has no value.
-// `askQuestions` asks one open question after the other, and repeats a question if its answer
-// causes an objection (objections.ts). An `AnswerCheck` validates the text of one answer: it
-// returns an error message, or undefined if the text is valid.
+// This file has the prompts of `stream add`. Each question gives the value of one option, which is
+// a flag of the command. A question is open if it applies and its option has no value yet.
+// `askQuestions` asks the open ones in turn, and repeats one if objections.ts doubts its answer.
+// An `AnswerCheck` validates the text of one answer: it returns an error message, or undefined.
 import {CliError, ExitCode, type UsageError} from '#core/base/errors.ts'
 import {type Integer, parseInteger} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
@@ -30,28 +30,28 @@ import {writeStderr} from '#core/output/stdout.ts'
 import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
 import {proposeSize, proposeWindow} from './proposals.ts'
 
-type Option = keyof typeof newStreamFlags
+type OptionName = keyof typeof newStreamFlags
 
 /** Connects when it is first needed. Returns undefined for a draft, which needs no server. */
 export type Connect = () => Promise<JetStreamApi | undefined>
 
 type Question = {
-  option: Option
+  option: OptionName
   /** When to ask; always if undefined. */
   when?: (options: StreamOptions) => boolean
   /** Returns the value of the option. */
-  ask: (option: Option, options: StreamOptions) => Promise<unknown>
+  ask: (option: OptionName, options: StreamOptions) => Promise<unknown>
 }
 
 /** Shown for the answer `?`. */
-const helpOn = (option: Option) => `--${option}: ${newStreamFlags[option].summary}`
+const helpOn = (option: OptionName) => `--${option}: ${newStreamFlags[option].summary}`
 
 const checkNotEmpty: AnswerCheck = (answer) => (answer ? undefined : 'a value is needed')
 const isNoMirror = ({mirror}: StreamOptions) => !mirror
 
 async function askLimit(
   question: string,
-  option: Option,
+  option: OptionName,
   initial: string,
   read: (text: string) => Integer | undefined,
   expected: string,
@@ -61,9 +61,9 @@ async function askLimit(
   return read(await askText(question, `--${option}`, initial, check, helpOn(option)))!
 }
 
-const countQuestion = (question: string) => (option: Option) =>
+const countQuestion = (question: string) => (option: OptionName) =>
   askLimit(`${question}, -1 for no limit`, option, '-1', readLimit(-1), 'a whole number')
-const askSize = (question: string, option: Option, initial = '-1') =>
+const askSize = (question: string, option: OptionName, initial = '-1') =>
   askLimit(
     `${question}, -1 for no limit`,
     option,
@@ -71,7 +71,7 @@ const askSize = (question: string, option: Option, initial = '-1') =>
     readSizeLimit(-1),
     'a size such as 512, 10k or 1GB',
   )
-const askDuration = (question: string, option: Option, initial: string) =>
+const askDuration = (question: string, option: OptionName, initial: string) =>
   askLimit(question, option, initial, readDurationLimit, 'a duration such as 90s, 1h30m or 7d')
 const choiceQuestion = (
   question: string,
@@ -79,10 +79,10 @@ const choiceQuestion = (
   choices: [value: string, name: string, description: string][],
 ) => {
   const shown = choices.map(([value, name, description]) => ({value, name, description}))
-  return (option: Option) => askChoice(question, `--${option}`, shown, initial)
+  return (option: OptionName) => askChoice(question, `--${option}`, shown, initial)
 }
 /** Asks whether to allow what the option denies. */
-const permissionQuestion = (question: string) => async (option: Option) =>
+const permissionQuestion = (question: string) => async (option: OptionName) =>
   !(await askYes(question, `--no-${option}`, true, `"no" sets --${option}, which cannot be undone`))
 
 /** All questions, in the order of the Go client. */
@@ -201,8 +201,8 @@ export async function askStream(
   const skipsQuestions = openQuestions.length > optionsToAsk.length
   const assumesDefaults = !defaults && skipsQuestions
 
-  const asksOrigins = asksAll && Boolean(given.mirror ?? given.source)
-  const asked = optionsToAsk.length > 0 || name === undefined || asksOrigins
+  const asksMirrorOrSources = asksAll && Boolean(given.mirror ?? given.source)
+  const asked = optionsToAsk.length > 0 || name === undefined || asksMirrorOrSources
   if (asked) writeStderr(KEYS_NOTICE)
 
   const stream =
@@ -226,10 +226,12 @@ export async function askStream(
     })
   }
 
-  if (asksOrigins && options.mirror) options.mirror = await askOrigin(options.mirror, 'mirror')
-  if (asksOrigins && options.source) {
+  if (asksMirrorOrSources && options.mirror) {
+    options.mirror = await askMirrorOrSource(options.mirror, 'mirror')
+  }
+  if (asksMirrorOrSources && options.source) {
     const sources: string[] = []
-    for (const source of options.source) sources.push(await askOrigin(source, 'source'))
+    for (const source of options.source) sources.push(await askMirrorOrSource(source, 'source'))
     options.source = sources
   }
 
@@ -251,20 +253,23 @@ async function checkNameIsFree(api: JetStreamApi | undefined, name: string): Pro
  *
  * @returns the value for the flag: the name or JSON
  */
-async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<string> {
+async function askMirrorOrSource(given: string, kind: 'mirror' | 'source'): Promise<string> {
   const flag = `--${kind}`
   const source = parseSource(flag, given)
   if (given.trimStart().startsWith('{')) return given
 
   // A stream has only one mirror, but can have several sources, which prompts must tell apart.
   const isMirror = kind === 'mirror'
-  const shortLabel = isMirror ? kind : `"${source.name}"`
-  const label = isMirror ? kind : `${kind} ${shortLabel}`
+  const mirrorOrName = isMirror ? kind : `"${source.name}"`
+  const label = isMirror ? kind : `${kind} ${mirrorOrName}`
   const ask = (question: string, check?: AnswerCheck, initial?: string) =>
     askText(question, flag, initial, check, helpOn(kind))
 
   if (
-    await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${shortLabel}`}`, flag)
+    await askYes(
+      `Configure a custom durable consumer${isMirror ? '' : ` for ${mirrorOrName}`}`,
+      flag,
+    )
   ) {
     source.consumer = {
       name: await ask(
@@ -281,12 +286,12 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
     Object.assign(source, await askFilters(label, ask))
   }
 
-  if (await askYes(`Import ${shortLabel} from a different JetStream domain`, flag)) {
+  if (await askYes(`Import ${mirrorOrName} from a different JetStream domain`, flag)) {
     source.external = {
       api: `$JS.${await ask('JetStream domain', checkNotEmpty)}.API`,
       deliver: await ask('Delivery prefix'),
     }
-  } else if (await askYes(`Import ${shortLabel} from a different account`, flag)) {
+  } else if (await askYes(`Import ${mirrorOrName} from a different account`, flag)) {
     source.external = {
       api: await ask('API prefix of the account', checkNotEmpty),
       deliver: await ask('Delivery prefix', checkNotEmpty),

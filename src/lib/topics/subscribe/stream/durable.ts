@@ -1,6 +1,7 @@
-// Reads with the consumer of --durable. A reader that does not acknowledge gets only some messages:
-// the consumer is blocked at its max ack pending, and repeats messages after its ack wait. With
-// --terminate-at-end such a reader ends at either point, which is called `untilBlocked`.
+// `subscribe --durable` finds or creates a durable consumer (`openDurable`), and receives its
+// messages (`readDurable`). An `Intake` counts the messages and passes them on to the output.
+// A reader that does not acknowledge may never reach the last message: the consumer is blocked at
+// its max ack pending, and repeats messages after its ack wait. Several functions allow for this.
 import {UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -21,12 +22,12 @@ import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {deliverPolicy} from '#core/jetstream/read/temporary.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
+import {onlyCountsMessages, STARTS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
 import {describeStartForStream, startFromFlags} from './source.ts'
 
 /** How often to check whether a push consumer is empty. */
-const CHECK_MS = 500
+const EMPTY_CHECK_MS = 500
 
 /**
  * Finds the consumer of --durable, or creates a pull consumer that starts where the flags say.
@@ -63,7 +64,7 @@ export async function openDurable(
   }
   if (flags.ack === false) await warnIfDeliveryDeletes(api, info, reporter)
 
-  const acknowledged = expectsAcks && flags.ack !== false && !isSummary(flags)
+  const acknowledged = expectsAcks && flags.ack !== false && !onlyCountsMessages(flags)
   const subscribing = `Subscribing to JetStream Stream "${stream}" using`
   const ignoredStart = STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
   if (!existing) {
@@ -112,12 +113,12 @@ async function createDurable(
  * The number of messages that a reader can get without acknowledging one. After max ack pending,
  * the consumer would only repeat them, and use up their deliveries.
  *
- * @param count 0 for no limit
+ * @param count the number that the user wants; here and in the result, 0 means no limit
  */
 export function limitToMaxAckPending({config}: ConsumerInfo, count: number): number {
-  const max = Number(config.max_ack_pending ?? 0)
-  const isWithinLimit = count > 0 && count <= max
-  return max <= 0 || config.ack_policy === 'none' || isWithinLimit ? count : max
+  const maxAckPending = Number(config.max_ack_pending ?? 0)
+  const isWithinLimit = count > 0 && count <= maxAckPending
+  return maxAckPending <= 0 || config.ack_policy === 'none' || isWithinLimit ? count : maxAckPending
 }
 
 /** Warns if a read without acknowledgements has ended before the last message. */
@@ -130,8 +131,8 @@ export async function warnOfUnread(
   if (received > 0 && pending === 0) return
 
   // Another reader may have taken the rest.
-  const now = await ifSuccessful(consumerInfo(api.asOptional, stream, name))
-  const unread = now?.num_pending ?? pending
+  const current = await ifSuccessful(consumerInfo(api.asOptional, stream, name))
+  const unread = current?.num_pending ?? pending
   if (unread === 0) return
 
   reporter.warn(
@@ -140,8 +141,8 @@ export async function warnOfUnread(
 }
 
 /**
- * A push consumer sends messages without a request. Those beyond a count use up one of their
- * deliveries, even if the subscription has a limit.
+ * Warns of --count with a push consumer that has a max deliver. It sends messages without a
+ * request, so those beyond the count use up a delivery, even if the subscription has a limit.
  *
  * @throws UsageError if a program would never get some messages
  */
@@ -150,17 +151,17 @@ export function checkPushCount(
   {count, hasCommand}: {count: number; hasCommand: boolean},
   reporter: Reporter,
 ): void {
-  const max = Number(config.max_deliver)
-  if (!isPush(config) || count === 0 || !(max > 0)) return
+  const maxDeliver = Number(config.max_deliver)
+  if (!isPush(config) || count === 0 || !(maxDeliver > 0)) return
 
   const cause = `${stream} > ${name} is a push consumer, so it sends more messages than --count`
-  if (hasCommand && max === 1 && pending > count) {
+  if (hasCommand && maxDeliver === 1 && pending > count) {
     throw new UsageError(
       `${cause}, and never delivers them again`,
       'use --terminate-at-end instead of --count, or a pull consumer',
     )
   }
-  reporter.warn(`${cause}: each one counts as a delivery attempt (max deliver is ${max})`)
+  reporter.warn(`${cause}: each one counts as a delivery attempt (max deliver is ${maxDeliver})`)
 }
 
 export type DurableOptions = {
@@ -190,7 +191,7 @@ export async function readDurable(
   {count, untilEmpty, untilBlocked, oneByOne, drain, reporter}: DurableOptions,
 ): Promise<void> {
   const interrupt = intake.signal
-  // If the reader of stdout is slow, the ack wait can expire, and redeliveries arrive.
+  // A slow reader of stdout can let the ack wait expire. The first repeated message then ends this.
   intake.endsAtRedelivery = untilBlocked === true
   if (!isPush(info.config)) {
     const limits = {
@@ -204,7 +205,7 @@ export async function readDurable(
   }
 
   if (untilEmpty && !info.num_pending) return
-  // Do not wait for the checks of `endWhenEmpty`: a short ack wait would expire before them.
+  // The last message ends this at once, because `endWhenEmpty` takes longer than a short ack wait.
   intake.endsAtLast = untilBlocked === true
   const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake, untilBlocked) : undefined
   try {
@@ -243,6 +244,6 @@ function endWhenEmpty(
     if (emptyChecksInARow > 1) intake.stopReceiving()
   }
 
-  const timer = setInterval(checkEmpty, CHECK_MS)
+  const timer = setInterval(checkEmpty, EMPTY_CHECK_MS)
   return () => clearInterval(timer)
 }
