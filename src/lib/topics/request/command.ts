@@ -1,6 +1,6 @@
-// If a stream stores the subject of a request, its acknowledgement usually arrives before the reply
-// of a service, and is taken for the only reply. A notice explains this once, unless the user
-// seems to expect it.
+// `request` and `service request` share the flags and the base class in this file. Each command
+// first calls `prepareRequests`, which checks the command line and returns a `RequestPlan`. It then
+// calls `exchange`, which sends the requests one at a time and prints their replies.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
@@ -36,6 +36,7 @@ import {outputBusy} from '#core/os/pipe-queue.ts'
 import {counted, formatNumber, goDuration} from '#core/output/human.ts'
 import {write} from '#core/output/stdout.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
+import {StreamNotice} from './stream-notice.ts'
 
 export const requestFlags = {
   header,
@@ -74,15 +75,17 @@ type RequestFlags = FlagValues<typeof requestFlags>
 /** What to send, and how to print the replies. */
 type RequestPlan = {
   composer: Composer
+  /** The program of --translate. A plan has this or a `decoder`, but not both. */
   translation?: Translation
   decoder?: Decoder
+  /** The template of --format. */
   format?: Format
   /** Whether --format is `{{Body}}`. */
   isBodyOnly: boolean
   count: number
   raw?: boolean
-  /** Whether Nats-Msg-Id or --count suggests that the user is filling a stream on purpose. */
-  expectsStream: boolean
+  /** Absent with --raw, or if the user seems to be filling a stream on purpose. */
+  streamNotice?: StreamNotice
 }
 
 const isSingleRequest = ({composer, count}: RequestPlan): boolean =>
@@ -91,11 +94,9 @@ const isSingleRequest = ({composer, count}: RequestPlan): boolean =>
 /** What has become of the requests so far. */
 type Outcome = {
   sentCount: number
+  /** One error for each request whose replies were missing, too few or wrong. */
   incomplete: IncompleteAnswer[]
-  /** The number of replies for which --translate has failed. */
   failedTranslations: number
-  /** Whether to print the notice if a stream answers. False once it was printed. */
-  isStreamNoticeDue: boolean
 }
 
 export type ExchangeOptions = RequestOptions & {
@@ -127,7 +128,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     body: string | undefined,
     flags: RequestFlags,
   ): Promise<RequestPlan> {
-    const {header, templates, translate, count = 1, raw} = flags
+    const {header, templates, count = 1, raw} = flags
     const composer = new Composer({
       reporter: this.reporter,
       subject,
@@ -140,21 +141,29 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       encoder: flags.encode === undefined ? undefined : await this.codecs.encoder(flags),
     })
     const isBodyOnly = /^\{\{ *\.?Body *\}\}$/.test(flags.format ?? '')
-    const expectsStream =
+    const seemsToFillStream =
       header?.some((line) => /^Nats-Msg-Id *:/i.test(line)) ||
       this.tokens.some((token) => token.kind === 'option' && token.flag.name === 'count')
-    const requests = {composer, count, raw, isBodyOnly, expectsStream}
-    if (translate !== undefined) {
-      // The program gets the exact bytes: `raw` turns off the context's default for --decode.
-      const {format} = await this.codecs.printing({format: flags.format, raw: true}, 'message')
-      return {...requests, format, translation: new Translation(translate)}
+    const streamNotice = raw || seemsToFillStream ? undefined : new StreamNotice(this.reporter)
+    const printing = await this.preparePrinting(flags, isBodyOnly)
+    return {composer, count, raw, isBodyOnly, streamNotice, ...printing}
+  }
+
+  private async preparePrinting(
+    flags: RequestFlags,
+    isBodyOnly: boolean,
+  ): Promise<Pick<RequestPlan, 'format' | 'decoder' | 'translation'>> {
+    // As with --raw, the context's defaults for --decode and --schema then leave the bodies alone.
+    const exactBodies = {raw: true}
+    if (flags.translate !== undefined) {
+      const {format} = await this.codecs.printing({format: flags.format, ...exactBodies}, 'message')
+      return {format, translation: new Translation(flags.translate)}
     }
 
-    const {decoder, format} = await this.codecs.printing(
-      {...flags, raw: raw || isBodyOnly, schema: await chooseReplySchemas(flags)},
-      'message',
-    )
-    return {...requests, format, decoder}
+    const schema = await chooseReplySchemas(flags)
+    const replyFlags = {...flags, schema, ...(isBodyOnly && exactBodies)}
+    const {format, decoder} = await this.codecs.printing(replyFlags, 'message')
+    return {format, decoder}
   }
 
   /**
@@ -167,14 +176,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     const {subject, wait = true} = options
     const nc = await this.connect()
     const requester = new Requester(nc)
-    // A request that waits for several replies also gets that of a service, and needs no notice.
-    const isStreamNoticeDue = !requests.expectsStream && options.replies === 1 && !raw
-    const outcome: Outcome = {
-      sentCount: 0,
-      failedTranslations: 0,
-      incomplete: [],
-      isStreamNoticeDue,
-    }
+    const outcome: Outcome = {sentCount: 0, incomplete: [], failedTranslations: 0}
 
     if (composer.fromStdin) announceStdin(this.reporter, raw)
     for await (const bodies of composer.readBodies(openStdin, getServerInfo(nc).max_payload)) {
@@ -211,19 +213,16 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     options: ExchangeOptions,
     outcome: Outcome,
   ): Promise<void> {
-    const {translation, decoder, raw, isBodyOnly} = requests
+    const {translation, decoder, raw, isBodyOnly, streamNotice} = requests
     // A single body for a file or pipe gets no newline after it.
     const printsExactBytes =
       isBodyOnly && isSingleRequest(requests) && options.replies === 1 && !isOutputTerminal()
     let firstFault: IncompleteAnswer | undefined
 
     for await (const reply of replies) {
-      // The notice comes first, because scripts take the last line of `2>&1` for the reply.
-      const streamNotice = outcome.isStreamNoticeDue && describeAcknowledgement(reply.message)
-      if (streamNotice) {
-        this.notice(streamNotice)
-        outcome.isStreamNoticeDue = false
-      }
+      // The notice comes first, because scripts take the last line of `2>&1` for the reply. A
+      // request that waits for several replies needs none, because it also gets that of a service.
+      if (options.replies === 1) streamNotice?.showIfFromStream(reply.message)
       if (translation) {
         const isTranslated = await this.translateBody(reply, translation)
         if (!isTranslated) outcome.failedTranslations++
@@ -237,11 +236,11 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   }
 
   private checkOutcome(outcome: Outcome, requests: RequestPlan, options: ExchangeOptions): void {
-    const {sentCount: sent, incomplete, failedTranslations: untranslated} = outcome
-    throwIfIncomplete(incomplete, sent, options)
+    const {sentCount, incomplete, failedTranslations} = outcome
+    throwIfIncomplete(incomplete, sentCount, options)
     requests.decoder?.finish()
-    if (untranslated > 0) {
-      throw new CliError(`--translate failed for ${untranslated} of the replies`)
+    if (failedTranslations > 0) {
+      throw new CliError(`--translate failed for ${failedTranslations} of the replies`)
     }
   }
 
@@ -269,28 +268,15 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       for (const line of headerLines(message.headers ?? [])) this.reporter.showData(line)
     }
     if (this.jsonOutput) {
-      write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * NS_PER_MS)}`)}\n`)
+      // For speed, `encodeRecord` builds its JSON as text, and takes further fields in that form.
+      const rttField = `,"rtt":${Math.round(rtt * NS_PER_MS)}`
+      write(`${encodeRecord(message, time, rttField)}\n`)
     } else if (format) {
       this.log(printsExactBytes ? message.data : format.render({message, time}))
     } else {
       this.log(renderBody(message.data, {raw}))
     }
   }
-}
-
-/** The beginning of a stream's answer to a message, as all server versions write it. */
-const ACKNOWLEDGEMENT =
-  /^\{("error":\{.*\},)?"stream":"([^"]+)", ?("domain":"[^"]*", ?)?"seq": ?\d+(\}$|, ?"(duplicate|domain|val|batch)")/
-const MAX_ACKNOWLEDGEMENT_SIZE = 1024
-
-/** The notice for a reply that comes from a stream; undefined for any other reply. */
-function describeAcknowledgement({data}: Message): string | undefined {
-  if (data.length > MAX_ACKNOWLEDGEMENT_SIZE) return undefined
-  const [, error, stream] = ACKNOWLEDGEMENT.exec(Buffer.from(data).toString()) ?? []
-  if (!stream) return undefined
-
-  const what = error ? 'a refusal by' : 'the acknowledgement of'
-  return `The reply is ${what} stream ${stream}, which stores this subject; \`nats request --replies 2\` also waits for a service`
 }
 
 /** @throws CliError (9) if some of the requests that were sent failed */
@@ -309,7 +295,8 @@ function throwIfIncomplete(
 
 /**
  * The schemas for decoding replies: those of --reply-schema, or else those of --schema. With
- * --encode, --schema can name a pair, of which the first is only for the request.
+ * --encode and --decode, --schema can be given twice: first for the requests, then for the replies.
+ * The schema of the requests is then left out.
  */
 async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undefined> {
   const {encode, decode, schema, 'reply-schema': replySchemas} = flags
@@ -319,12 +306,14 @@ async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undef
   if (decode === undefined) return undefined
 
   const {isSpecific, parseSchemaFlag} = await import('#core/codecs/schema-flag.ts')
-  // A schema that names a subject or a header selects its messages itself, and is not in a pair.
+  // A schema for a subject or a header selects its messages itself, so its position means nothing.
   const [first, second] = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
-  // One Avro and one Protobuf schema are no pair either, because the format tells them apart.
+  if (first === undefined || second === undefined) return schema
+
+  // Of one Avro and one Protobuf schema, the format selects the right one.
   const isAvro = (text: string) => /\.(avsc|json)(:|$)/i.test(text)
-  const isPair = first !== undefined && second !== undefined && isAvro(first) === isAvro(second)
-  return isPair ? schema.toSpliced(schema.indexOf(first), 1) : schema
+  const isFirstOnlyForRequests = isAvro(first) === isAvro(second)
+  return isFirstOnlyForRequests ? schema.toSpliced(schema.indexOf(first), 1) : schema
 }
 
 /** The headings in the help of `request` and `service request`. */
