@@ -83,13 +83,12 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       )
     }
 
-    // All of these purge messages, which a sealed store refuses: it can only be deleted as a whole.
-    // In a real run, the server reports that.
-    if (flags['dry-run'] && (markers || orphans || args.file !== undefined)) {
-      checkDeletable(
-        [(await bucketInfo(await this.jetstream(), OBJECT, bucket)).config],
-        'deny_purge',
-      )
+    // A sealed store refuses purges: it can only be deleted as a whole. In a real run, the server
+    // reports that.
+    const purgesMessages = markers || orphans || args.file !== undefined
+    if (flags['dry-run'] && purgesMessages) {
+      const {config} = await bucketInfo(await this.jetstream(), OBJECT, bucket)
+      checkDeletable([config], 'deny_purge')
     }
 
     if (markers) return this.confirmAndRemoveMarkers(bucket, flags)
@@ -154,7 +153,8 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const {deleted} = await readContents(api, bucket, this.reporter)
     const effect = `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`
     if (flags['dry-run']) {
-      return this.changes.preview(effect, {bucket, markers: deleted.length}, deleted.length > 0)
+      const isChange = deleted.length > 0
+      return this.changes.preview(effect, {bucket, markers: deleted.length}, isChange)
     }
     const question = `Remove the markers of ${counted(deleted.length, 'deleted object')} of bucket ${bucket}?`
     const announcement = await this.confirmLossInBucket(bucket, {effect, question}, flags)

@@ -5,7 +5,7 @@ import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, force, repeatable} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import type {LossFlags, LossPlan} from '#core/jetstream/api/destructive/announcement.ts'
+import type {LossFlags} from '#core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import {isFolder} from '#core/os/file-types.ts'
@@ -101,11 +101,12 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     if (isDry) {
       await reportDryRun(api, bucket, plan.actions, {down, report})
     } else {
-      const questionFields = this.showDeletions(plan, targetNoun, target, flags)
+      const question = flags.force ? undefined : composeQuestion(plan, targetNoun, target, flags)
+      if (question && shouldAsk(question.asks)) this.showDeletions(plan, flags)
       const change = {
         effect: `synchronize ${target}`,
         streams: [toStreamName(OBJECT, bucket)],
-        ...questionFields,
+        ...question,
       }
 
       const announcement = await this.changes.announceLoss(change, flags)
@@ -117,7 +118,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
         onDoneByAnother: () => plan.unchanged++,
       })
 
-      const deleted = succeeded.filter(({action}) => action === 'delete').length
+      const deleted = succeeded.filter(isDeletion).length
       if (deleted > 0) {
         this.changes.reportDeletion(`Deleted ${counted(deleted, targetNoun)} in ${target}`)
       }
@@ -153,21 +154,20 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
       if (flags.down && !flags['dry-run'] && isAbandoned(path)) rmSync(path, {force: true})
     }
     const specialFiles = new Set<string>()
+    const onSpecialFile = (name: string) => specialFiles.add(name)
     const files = isFolder(folder)
-      ? await listFiles(folder, reporter, isExcluded, onPartialFile, (name) =>
-          specialFiles.add(name),
-        )
+      ? await listFiles(folder, reporter, {isExcluded, onPartialFile, onSpecialFile})
       : new Map()
     // For `a/b/c`, this tries `a`, `a/b` and `a/b/c`.
     const isAtOrBelowSpecialFile = (name: string) =>
       name.split('/').some((_, i, parts) => specialFiles.has(parts.slice(0, i + 1).join('/')))
+    // An upload ignores the objects of symbolic links, so that --delete keeps them.
+    const isIgnored = (name: string) =>
+      isExcluded(name) || (!flags.down && isAtOrBelowSpecialFile(name))
     // An upload has to know the markers of deleted objects too, because it expects their revisions.
-    // It ignores the objects of symbolic links, so that --delete keeps them.
     const objects = new Map(
       [...contents.deleted, ...contents.live]
-        .filter(
-          ({meta}) => !isExcluded(meta.name) && (flags.down || !isAtOrBelowSpecialFile(meta.name)),
-        )
+        .filter(({meta}) => !isIgnored(meta.name))
         .map((stored) => [stored.meta.name, stored]),
     )
     return flags.down
@@ -193,40 +193,38 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     }
   }
 
-  /**
-   * Shows what will be deleted, and returns the question about it. Without a terminal, an
-   * `optional` question is skipped, and a `required` one fails. Only deleting everything requires
-   * an answer, because scripts for earlier versions do not pass --force.
-   */
-  private showDeletions(
-    {actions, unchanged}: SyncPlan,
-    targetNoun: string,
-    target: string,
-    flags: LossFlags & {exclude?: string[]},
-  ): Pick<LossPlan, 'question' | 'asks'> {
-    const deletions = actions.filter(({action}) => action === 'delete')
-    if (deletions.length === 0 || flags.force) return {}
-
-    const deletesEverything = unchanged === 0 && deletions.length === actions.length
-    const asks = deletesEverything ? 'required' : 'optional'
-    if (shouldAsk(asks)) {
-      const lines = deletions.map(({name, size}) => `delete ${name} (${bytes(size)})`)
-      this.changes.show(shortList(lines).join('\n'), flags)
-    }
-
-    if (deletesEverything) {
-      const except = flags.exclude ? ' (apart from what is excluded)' : ''
-      return {
-        question: `Delete everything in ${target}, as the other side is empty${except}?`,
-        asks,
-      }
-    }
-
-    return {
-      question: `Delete ${counted(deletions.length, targetNoun)} in ${target}?`,
-      asks,
-    }
+  private showDeletions({actions}: SyncPlan, flags: LossFlags): void {
+    const lines = actions
+      .filter(isDeletion)
+      .map(({name, size}) => `delete ${name} (${bytes(size)})`)
+    this.changes.show(shortList(lines).join('\n'), flags)
   }
+}
+
+const isDeletion = ({action}: SyncAction) => action === 'delete'
+
+/**
+ * The question about the deletions of a plan; undefined if it has none. Without a terminal, an
+ * `optional` question is skipped, and a `required` one fails. Only deleting everything requires an
+ * answer, because scripts for earlier versions do not pass --force.
+ */
+function composeQuestion(
+  {actions, unchanged}: SyncPlan,
+  targetNoun: string,
+  target: string,
+  flags: {exclude?: string[]},
+): {question: string; asks: 'required' | 'optional'} | undefined {
+  const deletions = actions.filter(isDeletion).length
+  if (deletions === 0) return undefined
+
+  const deletesEverything = unchanged === 0 && deletions === actions.length
+  if (!deletesEverything) {
+    return {question: `Delete ${counted(deletions, targetNoun)} in ${target}?`, asks: 'optional'}
+  }
+
+  const except = flags.exclude ? ' (apart from what is excluded)' : ''
+  const question = `Delete everything in ${target}, as the other side is empty${except}?`
+  return {question, asks: 'required'}
 }
 
 /** Reports each action of a dry run, with the error that it would have. */

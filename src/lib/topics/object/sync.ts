@@ -28,38 +28,41 @@ type LocalFile = {
   modified: number
 }
 
-/**
- * The files in a folder and its subfolders, by their relative paths with `/`.
- *
- * @param onPartialFile gets the temporary files of downloads, which are skipped silently
- * @param onSpecialFile gets what is neither a file nor a folder, and is skipped with a notice. That
- *   includes symbolic links, which could lead out of the folder or form a cycle.
- */
+type ListOptions = {
+  isExcluded?: IsExcluded
+  /** Gets the temporary files of downloads, which are skipped silently. */
+  onPartialFile?(path: string): void
+  /**
+   * Gets what is neither a file nor a folder, and is skipped with a notice. That includes symbolic
+   * links, which could lead out of the folder or form a cycle.
+   */
+  onSpecialFile?(name: string): void
+}
+
+/** The files in a folder and its subfolders, by their relative paths with `/`. */
 export async function listFiles(
   folder: string,
   reporter: Reporter,
-  isExcluded: IsExcluded = () => false,
-  onPartialFile: (path: string) => void = () => {},
-  onSpecialFile: (name: string) => void = () => {},
+  {isExcluded, onPartialFile, onSpecialFile}: ListOptions = {},
 ): Promise<Map<string, LocalFile>> {
   const files = new Map<string, LocalFile>()
   const visit = async (prefix: string) => {
     const entries = await readdir(join(folder, prefix), {withFileTypes: true})
     for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const name = prefix + entry.name
-      if (isExcluded(entry.isDirectory() ? `${name}/` : name)) continue
+      if (isExcluded?.(entry.isDirectory() ? `${name}/` : name)) continue
 
       const path = join(folder, name)
       if (entry.isDirectory()) {
         await visit(`${name}/`)
       } else if (isPartial(entry.name)) {
-        onPartialFile(path)
+        onPartialFile?.(path)
       } else if (entry.isFile()) {
         const {size, mtimeMs: modified} = lstatSync(path)
         files.set(name, {path, size, modified})
       } else {
         reporter.inform(`Left out: ${path} is neither a file nor a folder`)
-        onSpecialFile(name)
+        onSpecialFile?.(name)
       }
     }
   }
@@ -111,7 +114,7 @@ type ObjectDeletion = {action: 'delete'; before: StoredMeta}
 /** The file is deleted only if it still has the modification time `modified`. */
 type FileDeletion = {action: 'delete'; file: string; modified: number}
 
-/** `action` is printed, so both deletions have the same one. Only that of a file has `file`. */
+/** `action` is printed, so both deletions have the same one. `isFileDeletion` tells them apart. */
 type PossibleAction = {name: string; size: number} & (
   | Upload
   | Download
@@ -123,6 +126,9 @@ type PossibleAction = {name: string; size: number} & (
 type ImpossibleAction = {action: 'put' | 'get'; name: string; size: number; problem: unknown}
 
 export type SyncAction = PossibleAction | ImpossibleAction
+
+const isFileDeletion = (planned: SyncAction): planned is PossibleAction & FileDeletion =>
+  planned.action === 'delete' && 'file' in planned
 
 export type SyncPlan = {actions: SyncAction[]; unchanged: number}
 
@@ -137,7 +143,7 @@ export async function planUpload(
     const {path: file, size} = local
     const before = objects.get(name)
     try {
-      if (before && (await hasSameContent(before, local))) plan.unchanged++
+      if (before && (await hasSameContent(before.meta, local))) plan.unchanged++
       else plan.actions.push({action: 'put', name, size, file, before})
     } catch (problem) {
       plan.actions.push({action: 'put', name, size, problem})
@@ -187,7 +193,7 @@ export async function planDownload(
         : stored
 
       const file = filesByKey.get(key)
-      if (file && (await hasSameContent(source, file))) {
+      if (file && (await hasSameContent(source.meta, file))) {
         plan.unchanged++
       } else {
         plan.actions.push({action: 'get', name, size: Number(source.meta.size), file: path, source})
@@ -208,7 +214,7 @@ export async function planDownload(
 }
 
 async function hasSameContent(
-  {meta}: StoredMeta,
+  meta: ObjectMeta,
   {path, size}: Omit<LocalFile, 'modified'>,
 ): Promise<boolean> {
   const digest = readDigest(meta.digest)
@@ -269,17 +275,13 @@ async function wasDoneByAnother(
   action: SyncAction,
   error: unknown,
 ) {
-  const isFileDeletion = action.action === 'delete' && 'file' in action
-  if (isFileDeletion) return isMissing(error)
+  if (isFileDeletion(action)) return isMissing(error)
   if ((error as CliError).exitCode !== ExitCode.Conflict || 'problem' in action) return false
   try {
     const current = await findStored(api, bucket, action.name)
     if (!current?.meta) return false
     if (action.action === 'delete') return current.meta.deleted === true
-    return await hasSameContent(
-      {...current, meta: current.meta},
-      {path: action.file, size: action.size},
-    )
+    return await hasSameContent(current.meta, {path: action.file, size: action.size})
   } catch {
     return false
   }
@@ -320,7 +322,7 @@ async function performAction(
     makeFolder(dirname(planned.file))
     // Located again, because the file may have become a link.
     await getFile(api, planned.source, locateInFolder(folder, name), {}, {signal, reporter})
-  } else if ('file' in planned) {
+  } else if (isFileDeletion(planned)) {
     const {file, modified} = planned
     if (lstatSync(file).mtimeMs !== modified) {
       throw new CliError('the file was changed in the meantime')
