@@ -88,8 +88,10 @@ class AtomicBatch {
 
     const {id, commitAck, refusals} = this
     this.options.signal.throwIfAborted()
-    // After a refusal, 0 messages of a batch are stored.
-    if (refusals.count > 0) throw toBatchError(refusals.createStoppedError(0), this.isCommitSent)
+    if (refusals.count > 0) {
+      const storedCount = 0
+      throw toBatchError(refusals.createStoppedError(storedCount), this.isCommitSent)
+    }
     if (!commitAck) {
       throw new CliError(`batch ${id} may or may not be stored: the answer to its commit is empty`)
     }

@@ -229,7 +229,7 @@ export const contradictions: Contradictions<PublishFlags> = {
   'schedule-after': ['schedule-cron'],
   'schedule-every': ['schedule-cron'],
   // The stream replies to the publisher.
-  reply: ['jetstream', 'atomic', ...(Object.keys(scheduleFlags) as (keyof typeof scheduleFlags)[])],
+  reply: ['jetstream', 'atomic', ...SCHEDULE_FLAG_NAMES],
   // A batch is sent at once, and stored as a whole or not at all.
   atomic: ['keep-going', 'pace'],
   sleep: ['pace'],
@@ -309,14 +309,15 @@ export function createPacer({
 }: Pacing): (message: NumberedOutgoing) => number {
   if (!sleep && !jitter && !pace) return () => 0
 
-  let first: {recorded: number; sent: number} | undefined
-  return ({time = 0}) => {
+  // With --pace, each message follows the first one as its record did, but `pace` times as fast.
+  let first: {recordedAt: number; sentAt: number} | undefined
+  return ({time: recordedAt = 0}) => {
     const now = performance.now()
     if (!first) {
-      first = {recorded: time, sent: now}
+      first = {recordedAt, sentAt: now}
       return 0
     }
-    if (pace) return (time - first.recorded) / pace - (now - first.sent)
+    if (pace) return (recordedAt - first.recordedAt) / pace - (now - first.sentAt)
     return sleep + Math.random() * jitter
   }
 }

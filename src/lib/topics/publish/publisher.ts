@@ -63,7 +63,7 @@ export class Publisher {
     const isIdenticalAndUnpaused = isBulk && composer.isConstant && !sleep && !jitter
     try {
       if (isIdenticalAndUnpaused) {
-        await this.publishIdenticalCopies(composer.createMessage(undefined, 1), options)
+        await this.publishIdenticalCopies(composer, options)
       } else {
         await this.publishEach(composer, options)
       }
@@ -175,9 +175,11 @@ export class Publisher {
 
   /** Sends the same message `count` times, as fast as possible. */
   private async publishIdenticalCopies(
-    message: Outgoing,
+    composer: Composer,
     {count, progress}: PublishAllOptions,
   ): Promise<void> {
+    // The body is that of the command line, not of stdin, and the first copy stands for all.
+    const message = composer.createMessage(undefined, 1)
     const {signal, timeout} = this.options
     const {subject, data} = message
     const headers = createHeaderBlock(message, this.maxPayload)

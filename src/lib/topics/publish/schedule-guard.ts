@@ -22,6 +22,8 @@ const EXPECTED_SEQUENCE_HEADER = 'Nats-Expected-Last-Subject-Sequence'
 const UNGUARDED_HEADERS = /^Nats-(Rollup|Schedule|Batch-Id|Expected-Last-.*)$/
 /** These identify an earlier schedule, and a marker that the server left for deleted messages. */
 const REPLACEABLE_HEADERS = /^Nats-(Schedule|Marker-Reason)$/
+/** The last sequence of a subject without messages. */
+const EMPTY_SUBJECT = 0
 const MAX_ATTEMPTS = 12
 const RETRY_MS = 10
 
@@ -66,7 +68,7 @@ export class ScheduleGuard {
   /** Adds the header that expects an empty subject. To be called before the schedule is sent. */
   begin(message: Outgoing): void {
     this.pending.set(message.subject, {attempts: 1, answered: deferred()})
-    expectSequence(message, 0)
+    expectSequence(message, EMPTY_SUBJECT)
   }
 
   /** To be called with the final answer; without an acknowledgement if it was refused. */
@@ -113,10 +115,9 @@ export class ScheduleGuard {
       return
     }
 
-    // The sequence 0 means that the subject is empty now.
     const sequence = toInteger(BigInt(lastSequenceText))
     const isOfThisRun = this.storedByThisRun.has(`${conflict.stream} ${sequence}`)
-    if (sequence !== 0 && !isOfThisRun) {
+    if (sequence !== EMPTY_SUBJECT && !isOfThisRun) {
       const verdict = await this.checkLastMessage(message, conflict, sequence)
       // With the old expectation, the next attempt is stored, or gets the new last sequence.
       if (verdict === 'gone') return
@@ -138,15 +139,8 @@ export class ScheduleGuard {
     seq: Integer,
   ): Promise<'replace' | 'gone'> {
     const {stream = ''} = conflict
-    // The wrapper tells a missing message (`last` is undefined) from a check that was not possible.
-    const read = async (api: JetStreamApi) => ({last: await getMessage(api, stream, {seq})})
-    // The stream can be in another domain, or in an account that exports only its subjects.
-    const found = await this.api.safetyCheck(read).catch((error) => {
-      const {exitCode} = describeError(error)
-      if (exitCode !== ExitCode.NotFound && exitCode !== ExitCode.NoResponders) throw error
-    })
-    // The request was refused, omitted by --minimal-requests, or did not reach the stream.
-    if (!found) {
+    const last = await this.tryToRead(stream, seq)
+    if (last === 'unreadable') {
       const whoDoesNot = this.api.isMinimal ? '--minimal-requests does not' : 'this user cannot'
       this.warnOnce(
         'denied',
@@ -155,7 +149,6 @@ export class ScheduleGuard {
       return 'replace'
     }
 
-    const {last} = found
     if (!last) return 'gone'
     const {headers} = toMessage(last)
     if (headers?.some(([name]) => REPLACEABLE_HEADERS.test(name))) return 'replace'
@@ -167,6 +160,20 @@ export class ScheduleGuard {
       `it would delete the messages that ${stream} has on "${last.subject}"`,
       conflict,
     )
+  }
+
+  /**
+   * Returns undefined if the message does not exist, and `unreadable` if the request was refused,
+   * was omitted for --minimal-requests, or did not reach the stream.
+   */
+  private async tryToRead(stream: string, seq: Integer) {
+    const read = async (api: JetStreamApi) => ({message: await getMessage(api, stream, {seq})})
+    // The stream can be in another domain, or in an account that exports only its subjects.
+    const response = await this.api.safetyCheck(read).catch((error) => {
+      const {exitCode} = describeError(error)
+      if (exitCode !== ExitCode.NotFound && exitCode !== ExitCode.NoResponders) throw error
+    })
+    return response ? response.message : 'unreadable'
   }
 
   private warnOnce(kind: string, text: string): void {

@@ -190,15 +190,10 @@ class StoreRun {
     const refuseInvalidInput = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
 
-    for await (const bodies of composer.readBodies(
-      () => openStdin(interruptedOrRefused),
-      this.maxPayload,
-    )) {
-      await this.sendMessages(
-        composer.createMessages(bodies, flags.count, refuseInvalidInput),
-        getDelay,
-        interruptedOrRefused,
-      )
+    const input = composer.readBodies(() => openStdin(interruptedOrRefused), this.maxPayload)
+    for await (const bodies of input) {
+      const messages = composer.createMessages(bodies, flags.count, refuseInvalidInput)
+      await this.sendMessages(messages, getDelay, interruptedOrRefused)
       if (interruptedOrRefused.aborted) return
     }
   }
@@ -257,8 +252,9 @@ class StoreRun {
     const {subject, data, headers} = item
     this.scheduleGuard?.end(item, ack)
     this.acknowledged++
+    const firstRefusal = this.refusals.first
     if (isDiscarded) this.duplicates++
-    else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfterRefusal++
+    else if (firstRefusal && item.number > firstRefusal.number) this.storedAfterRefusal++
     if (ack) this.lastSequences.set(ack.stream, ack.seq)
     const batch = headers?.find(([name]) => name === 'Nats-Batch-Id')?.[1]
     this.output.emit?.({...(ack ? toAckRecord(ack) : {batch}), subject})
@@ -322,12 +318,13 @@ class StoreRun {
   private reportAndThrowIfIncomplete(sendingError: unknown): void {
     const {refusals, stored, signal, flags} = this
     const {reporter} = this.output
-    const {pending, reordered} = this.publisher
+    const {pending: unanswered, reordered} = this.publisher
     const keepsGoing = flags['keep-going']
     const hasRefusals = refusals.count > 0
     // An interrupt is the normal end of --count=-1.
-    const hasEndedNormally =
-      !signal.aborted || (flags.count === Infinity && this.acknowledged > 0 && pending === 0)
+    const isInterruptHarmless =
+      flags.count === Infinity && this.acknowledged > 0 && unanswered === 0
+    const hasEndedNormally = !signal.aborted || isInterruptHarmless
 
     if (reordered > 0) {
       reporter.inform(
@@ -359,15 +356,15 @@ class StoreRun {
   /** Says how far a run has come that did not store everything. */
   private reportCounts(): void {
     const {reporter} = this.output
-    const {pending} = this.publisher
+    const {pending: unanswered} = this.publisher
     if (this.stored > 0 || this.signal.aborted) {
       reporter.inform(
         `Stored ${counted(this.stored, 'message')}${this.describeStoredAfterRefusal()}`,
       )
     }
-    if (pending > 0) {
+    if (unanswered > 0) {
       reporter.inform(
-        `Not acknowledged: ${counted(pending, 'message')} that may or may not be stored`,
+        `Not acknowledged: ${counted(unanswered, 'message')} that may or may not be stored`,
       )
     }
   }
