@@ -37,11 +37,12 @@ import {renderSelected} from '#topics/stream/selected.ts'
 const CLOCK_TOLERANCE_MS = 60_000
 
 type PurgeFlags = FlagValues<typeof StreamPurge.flags>
-/**
- * `count` is the number of selected messages. It is 0 if they were not counted, but is then not
- * used: --force shows no question, and a dry run always counts.
- */
-type PurgePlan = {info: StreamInfo; selection: PurgeSelection; count: Integer}
+type PurgePlan = {
+  info: StreamInfo
+  selection: PurgeSelection
+  /** The number of selected messages. They are not counted for a plan that is not shown: 0. */
+  count: Integer
+}
 type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
 
 export default class StreamPurge extends BulkCommand {
@@ -87,9 +88,8 @@ export default class StreamPurge extends BulkCommand {
     const info = await streamInfo(api, await pickStream(api, givenName, pickOptions(flags)))
     const {name} = info.config
     this.warnOfFutureTime(flags, info)
-    // Counting can take long, and --force does not show the number.
-    const isCounted = !flags.force || flags['dry-run'] === true
-    const plan = await this.planPurge(api, info, flags, {isCounted})
+    const isShown = !flags.force || flags['dry-run'] === true
+    const plan = await this.planPurge(api, info, flags, {isShown})
 
     const run = async (announcement: Announcement) => {
       const purged = await purge(api, plan, flags, announcement)
@@ -115,7 +115,7 @@ export default class StreamPurge extends BulkCommand {
     })
     this.warnOfFutureTime(flags, streams[0])
     const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) =>
-      this.planPurge(api, info, flags, {isCounted: true}),
+      this.planPurge(api, info, flags, {isShown: true}),
     )
 
     const steps = plans.map((plan) => {
@@ -138,16 +138,19 @@ export default class StreamPurge extends BulkCommand {
     )
   }
 
-  /** Finds out which messages of a stream the flags select, and warns of surprises. */
+  /**
+   * Finds out which messages of a stream the flags select, and warns of surprises. `isShown` says
+   * whether the user sees the plan, in a question, a table or a dry run.
+   */
   private async planPurge(
     api: JetStreamApi,
     info: StreamInfo,
     flags: PurgeFlags,
-    {isCounted}: {isCounted: boolean},
+    {isShown}: {isShown: boolean},
   ): Promise<PurgePlan> {
     const {subject: filter, before, keep} = flags
-    // Refuse before the user is asked, or in a dry run. Otherwise the server refuses by itself.
-    if (isCounted) checkDeletable([info.config], 'deny_purge')
+    // Without this check, the server refuses by itself, but only after the plan was shown.
+    if (isShown) checkDeletable([info.config], 'deny_purge')
     const streamEnd = {stream: info.config.name, last: info.state.last_seq}
     const seq = before
       ? await findSequence(api, streamEnd.stream, before, this.reporter)
@@ -156,7 +159,8 @@ export default class StreamPurge extends BulkCommand {
 
     const selection = {filter, seq, keep}
     this.warnOfSequenceJump(streamEnd, selection)
-    const count = isCounted ? await countPurged(api, info, selection, this.reporter) : 0
+    // Counting can take long.
+    const count = isShown ? await countPurged(api, info, selection, this.reporter) : 0
     // The count is for the selection of the user. The request gets one that older servers do not
     // misread in a stream with deleted messages.
     return {info, selection: await correctSelection(api, info, selection), count}

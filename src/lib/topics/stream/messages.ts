@@ -85,9 +85,10 @@ export class MessageWriter {
   }
 
   writeFrame(frame: Frame, delivered: Delivered): void {
-    // Bodies are copied to the output without creating objects. `true` adds a missing newline.
     const {form, decoder} = this.printing
-    if (form === 'raw' && !decoder) this.output.write(frame.chunk, frame.start, frame.end, true)
+    const endsLine = true
+    // For speed, bodies are copied to the output without creating objects.
+    if (form === 'raw' && !decoder) this.output.write(frame.chunk, frame.start, frame.end, endsLine)
     else this.write(toStreamMessage(frame, delivered))
   }
 
@@ -200,7 +201,8 @@ export async function resolveSlice(
     return {...streamAndSubjects, start: from, state}
   }
 
-  // If the user may not read the state, it is undefined, and the end is `pending`.
+  // If the user may not read the state, it is undefined. The end is then `pending`, which stands
+  // for the last message that is there when reading begins.
   const {state, end: streamEnd} = await currentEnd(api, stream, reporter)
   checkPositions(state)
   if (!to) return withStateUnlessEmpty({...streamAndSubjects, start: from, end: streamEnd}, state)
@@ -227,11 +229,9 @@ function withStateUnlessEmpty(
 ): Slice | undefined {
   const {start, end} = slice
   if (!state) return slice
-  // The only `end` that is a string is `pending`, whose sequence is unknown.
+  const hasEndSequence = end !== undefined && end !== 'pending'
   const startsAfterEnd =
-    'time' in start
-      ? isAfterLast(start.time, state)
-      : typeof end !== 'string' && start.sequence > end!
+    'time' in start ? isAfterLast(start.time, state) : hasEndSequence && start.sequence > end
   return state.messages === 0 || startsAfterEnd ? undefined : {...slice, state}
 }
 

@@ -171,11 +171,11 @@ const MAX_SUBJECTS_SIDE_BY_SIDE = 1000
 /** Renders subjects and their message counts in up to three columns. */
 export function renderSubjects(title: string, subjects: Subject[], width: number): Span {
   const cells = subjects.map(({name, messages}): SubjectCells => [name, formatNumber(messages)])
+  const fittingColumns = () => Math.floor(width / measureColumnWidth(cells))
   const columnCount =
-    cells.length > MAX_SUBJECTS_SIDE_BY_SIDE
-      ? 1
-      : Math.max(1, Math.min(3, Math.floor(width / measureColumnWidth(cells))))
+    cells.length > MAX_SUBJECTS_SIDE_BY_SIDE ? 1 : Math.max(1, Math.min(3, fittingColumns()))
   const rowCount = Math.ceil(cells.length / columnCount)
+  // The subjects run down the first column, and continue at the top of the next.
   const cellsOfRow = (row: number) =>
     Array.from({length: columnCount}, (_, column) => cells[column * rowCount + row] ?? ['', ''])
   const rows =
@@ -184,9 +184,11 @@ export function renderSubjects(title: string, subjects: Subject[], width: number
   return renderTable(title, head, rows)
 }
 
-/** The width of the widest subject with its count and the frame. */
+/** The borders and the padding of a subject and its count. */
+const FRAME_WIDTH = 6
+
+const measureWidth = ([subject, count]: SubjectCells): number =>
+  textWidth(subject) + Math.max('Count'.length, count.length) + FRAME_WIDTH
+
 const measureColumnWidth = (cells: SubjectCells[]): number =>
-  cells.reduce(
-    (most, [subject, count]) => Math.max(most, textWidth(subject) + Math.max(5, count.length) + 6),
-    1,
-  )
+  cells.reduce((widest, cell) => Math.max(widest, measureWidth(cell)), 1)

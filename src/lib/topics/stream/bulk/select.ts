@@ -74,7 +74,8 @@ async function maySelectSeveral(
   find: (name: string) => Promise<unknown>,
 ): Promise<boolean> {
   const [word = '', ...others] = words
-  if (others.length > 0 || !isPattern(word)) return others.length > 0
+  if (others.length > 0) return true
+  if (!isPattern(word)) return false
   return word.includes('*') || !(await find(word))
 }
 
@@ -213,18 +214,16 @@ async function requestInfos<T>(
   const missing = names.filter((_, i) => found[i] === undefined)
   if (missing.length === 0) return found as T[]
 
-  const hint = missing.some((name) => existsSync(name)) ? UNQUOTED_PATTERN_HINT : LIST_HINTS[kind]
+  const mayBeFileNames = missing.some((name) => existsSync(name))
+  const suggestSimilarNames = async () => {
+    const others = (await listNames()).filter((name) => !names.includes(name))
+    const similar = new Set(missing.flatMap((name) => findSimilarIgnoringCase(name, others) ?? []))
+    if (similar.size === 0 || mayBeFileNames) return undefined
+    return `did you mean ${[...similar].join(', ')}?`
+  }
   throw new NotFoundError(
     `${kind}${missing.length === 1 ? '' : 's'} not found: ${missing.join(', ')}`,
-    hint,
-    async () => {
-      const others = (await listNames()).filter((name) => !names.includes(name))
-      const similar = new Set(
-        missing.flatMap((name) => findSimilarIgnoringCase(name, others) ?? []),
-      )
-      return similar.size > 0 && hint !== UNQUOTED_PATTERN_HINT
-        ? `did you mean ${[...similar].join(', ')}?`
-        : undefined
-    },
+    mayBeFileNames ? UNQUOTED_PATTERN_HINT : LIST_HINTS[kind],
+    suggestSimilarNames,
   )
 }

@@ -6,7 +6,7 @@ import {CliError, ExitCode, type UsageError} from '#core/base/errors.ts'
 import {type Integer, parseInteger} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
-import {toRfc3339} from '#core/base/units.ts'
+import {NS_PER_MS, toRfc3339} from '#core/base/units.ts'
 import {readDurationLimit, readLimit, readSizeLimit} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
@@ -49,41 +49,43 @@ const helpOn = (option: OptionName) => `--${option}: ${newStreamFlags[option].su
 const checkNotEmpty: AnswerCheck = (answer) => (answer ? undefined : 'a value is needed')
 const isNoMirror = ({mirror}: StreamOptions) => !mirror
 
+/** How to read the answer for a limit, and what an error says that it should be. */
+type LimitKind = {read(text: string): Integer | undefined; expected: string}
+
+const COUNT: LimitKind = {read: readLimit(-1), expected: 'a whole number'}
+const SIZE: LimitKind = {read: readSizeLimit(-1), expected: 'a size such as 512, 10k or 1GB'}
+const DURATION: LimitKind = {
+  read: readDurationLimit,
+  expected: 'a duration such as 90s, 1h30m or 7d',
+}
+
 async function askLimit(
   question: string,
   option: OptionName,
-  initial: string,
-  read: (text: string) => Integer | undefined,
-  expected: string,
+  {read, expected}: LimitKind,
+  initial = '-1',
 ): Promise<Integer> {
   const check: AnswerCheck = (answer) =>
     read(answer) === undefined ? `not ${expected}, or -1 for no limit` : undefined
   return read(await askText(question, `--${option}`, initial, check, helpOn(option)))!
 }
 
-const countQuestion = (question: string) => (option: OptionName) =>
-  askLimit(`${question}, -1 for no limit`, option, '-1', readLimit(-1), 'a whole number')
-const askSize = (question: string, option: OptionName, initial = '-1') =>
-  askLimit(
-    `${question}, -1 for no limit`,
-    option,
-    initial,
-    readSizeLimit(-1),
-    'a size such as 512, 10k or 1GB',
-  )
-const askDuration = (question: string, option: OptionName, initial: string) =>
-  askLimit(question, option, initial, readDurationLimit, 'a duration such as 90s, 1h30m or 7d')
-const choiceQuestion = (
+function askOneOf(
   question: string,
+  option: OptionName,
   initial: string,
   choices: [value: string, name: string, description: string][],
-) => {
+): Promise<string> {
   const shown = choices.map(([value, name, description]) => ({value, name, description}))
-  return (option: OptionName) => askChoice(question, `--${option}`, shown, initial)
+  return askChoice(question, `--${option}`, shown, initial)
 }
-/** Asks whether to allow what the option denies. */
-const permissionQuestion = (question: string) => async (option: OptionName) =>
-  !(await askYes(question, `--no-${option}`, true, `"no" sets --${option}, which cannot be undone`))
+
+/** The question is whether to allow something, but the option denies it: "no" returns true. */
+async function askIfDenied(question: string, option: OptionName): Promise<boolean> {
+  const isAllowedByDefault = true
+  const help = `"no" sets --${option}, which cannot be undone`
+  return !(await askYes(question, `--no-${option}`, isAllowedByDefault, help))
+}
 
 /** All questions, in the order of the Go client. */
 const listQuestions = (connect: Connect): Question[] => [
@@ -97,10 +99,11 @@ const listQuestions = (connect: Connect): Question[] => [
   },
   {
     option: 'storage',
-    ask: choiceQuestion('Storage', 'file', [
-      ['file', 'file', 'On disk'],
-      ['memory', 'memory', 'In memory: lost when the servers restart'],
-    ]),
+    ask: (option) =>
+      askOneOf('Storage', option, 'file', [
+        ['file', 'file', 'On disk'],
+        ['memory', 'memory', 'In memory: lost when the servers restart'],
+      ]),
   },
   {
     option: 'replicas',
@@ -112,42 +115,49 @@ const listQuestions = (connect: Connect): Question[] => [
   },
   {
     option: 'retention',
-    ask: choiceQuestion('Retention Policy', 'limits', [
-      ['limits', 'Limits', 'Keep messages until a limit is reached'],
-      ['interest', 'Interest', 'Keep messages until all consumers have acknowledged them'],
-      ['work', 'Work Queue', 'Keep messages until one consumer has acknowledged them'],
-    ]),
+    ask: (option) =>
+      askOneOf('Retention Policy', option, 'limits', [
+        ['limits', 'Limits', 'Keep messages until a limit is reached'],
+        ['interest', 'Interest', 'Keep messages until all consumers have acknowledged them'],
+        ['work', 'Work Queue', 'Keep messages until one consumer has acknowledged them'],
+      ]),
   },
   {
     option: 'discard',
-    ask: choiceQuestion('Discard Policy', 'old', [
-      ['new', 'New', 'At a limit, reject new messages'],
-      ['old', 'Old', 'At a limit, delete the oldest messages'],
-    ]),
+    ask: (option) =>
+      askOneOf('Discard Policy', option, 'old', [
+        ['new', 'New', 'At a limit, reject new messages'],
+        ['old', 'Old', 'At a limit, delete the oldest messages'],
+      ]),
   },
-  {option: 'max-msgs', ask: countQuestion('Stream Messages Limit')},
+  {
+    option: 'max-msgs',
+    ask: (option) => askLimit('Stream Messages Limit, -1 for no limit', option, COUNT),
+  },
   {
     option: 'max-msgs-per-subject',
     when: isNoMirror,
-    ask: countQuestion('Per Subject Messages Limit'),
+    ask: (option) => askLimit('Per Subject Messages Limit, -1 for no limit', option, COUNT),
   },
   {
     option: 'max-bytes',
-    ask: async (option, options) =>
-      askSize('Total Stream Size', option, await proposeSize(await connect(), options)),
+    ask: async (option, options) => {
+      const proposed = await proposeSize(await connect(), options)
+      return askLimit('Total Stream Size, -1 for no limit', option, SIZE, proposed)
+    },
   },
-  {option: 'max-age', ask: (option) => askDuration('Message TTL, -1 for no limit', option, '-1')},
-  {option: 'max-msg-size', ask: (option) => askSize('Max Message Size', option)},
+  {option: 'max-age', ask: (option) => askLimit('Message TTL, -1 for no limit', option, DURATION)},
+  {
+    option: 'max-msg-size',
+    ask: (option) => askLimit('Max Message Size, -1 for no limit', option, SIZE),
+  },
   {
     option: 'dupe-window',
     when: isNoMirror,
     ask: async (option, options) => {
       const proposed = await proposeWindow(await connect(), options)
-      const window = await askDuration(
-        'Duplicate tracking time window',
-        option,
-        goDuration(Number(proposed) / 1e6),
-      )
+      const initial = goDuration(Number(proposed) / NS_PER_MS)
+      const window = await askLimit('Duplicate tracking time window', option, DURATION, initial)
 
       // Undefined selects the default of the server, which may be shorter.
       return window === proposed ? undefined : window
@@ -159,8 +169,11 @@ const listQuestions = (connect: Connect): Question[] => [
     when: (options) => !options['allow-schedules'] && !options['subject-del-markers-ttl'],
     ask: (option) => askYes('Allow message Roll-ups', '--allow-rollup', false, helpOn(option)),
   },
-  {option: 'deny-delete', ask: permissionQuestion('Allow message deletion')},
-  {option: 'deny-purge', ask: permissionQuestion('Allow purging subjects or the entire stream')},
+  {option: 'deny-delete', ask: (option) => askIfDenied('Allow message deletion', option)},
+  {
+    option: 'deny-purge',
+    ask: (option) => askIfDenied('Allow purging subjects or the entire stream', option),
+  },
 ]
 
 const checkStreamName: AnswerCheck = (answer) => {
@@ -187,19 +200,18 @@ export async function askStream(
   const isOpen = ({option, when}: Question, options: StreamOptions) =>
     options[option] === undefined && when?.(options) !== false
   const asksAll = !defaults && shouldAsk('optional')
-  const allQuestions = listQuestions(connect)
   // The subjects have no default, so that question is never skipped.
-  const questionsToAsk = allQuestions.filter(({option}) => asksAll || option === 'subjects')
-  const listOpen = (options: StreamOptions) =>
-    questionsToAsk.filter((question) => isOpen(question, options))
-  const optionsToAsk = listOpen(given).map(({option}) => option)
+  const isSkipped = ({option}: Question) => !asksAll && option !== 'subjects'
+  const questions = listQuestions(connect)
+  const listToAsk = (options: StreamOptions) =>
+    questions.filter((question) => isOpen(question, options) && !isSkipped(question))
+  const optionsToAsk = listToAsk(given).map(({option}) => option)
   refuseMissingWithoutTerminal([
     ...(name === undefined ? ['STREAM'] : []),
     ...(optionsToAsk.includes('subjects') ? ['--subjects'] : []),
   ])
-  const openQuestions = allQuestions.filter((question) => isOpen(question, given))
-  const skipsQuestions = openQuestions.length > optionsToAsk.length
-  const assumesDefaults = !defaults && skipsQuestions
+  const assumesDefaults =
+    !defaults && questions.some((question) => isOpen(question, given) && isSkipped(question))
 
   const asksMirrorOrSources = asksAll && Boolean(given.mirror ?? given.source)
   const asked = optionsToAsk.length > 0 || name === undefined || asksMirrorOrSources
@@ -220,7 +232,7 @@ export async function askStream(
     await checkNameIsFree(await connect(), stream)
     const {createStreamCheck} = await import('./objections.ts')
     options = await askQuestions(options, {
-      listOpen,
+      listOpen: listToAsk,
       ask: ({option, ask}, answers) => ask(option, answers),
       check: await createStreamCheck(stream, await connect()),
     })
