@@ -41,7 +41,8 @@ export async function start(): Promise<void> {
   const ending = toEnding(await runLine(process.argv.slice(2)))
   // In a terminal, `exitProcess` turns the exit code 130 into death by SIGINT. A plugin or the
   // command of `server exec` can exit with 130 for reasons of its own, so that code is kept.
-  if (ending.kind === 'passed on' && !ending.gotSigint) process.exit(ending.exitCode)
+  const isCodeOfOtherProgram = ending.kind === 'passed on'
+  if (isCodeOfOtherProgram && !ending.gotSigint) process.exit(ending.exitCode)
   exitProcess(chooseExitCode(ending))
 }
 
@@ -132,7 +133,9 @@ async function perform(
       const {renderMarkdownHelp} = await load('help-llm')
       return print(renderMarkdownHelp(request.id, index, readBuildFile))
     }
-    default:
+    case 'help':
+    case 'short help':
+    case 'incomplete':
       return showHelp(request, index)
   }
 }
@@ -187,7 +190,8 @@ async function showHelp({id, kind}: Request & {id: string}, index: Index): Promi
   const {renderHelp, renderShortHelp} = await load('help')
   if (kind === 'short help') return print(await renderShortHelp(id, index, readBuildFile))
 
-  const plugins = id ? [] : (await load('plugins')).listPlugins(index.root)
+  const isHelpOfProgram = id === ''
+  const plugins = isHelpOfProgram ? (await load('plugins')).listPlugins(index.root) : []
 
   const text =
     kind === 'incomplete' && prefersShortHelp(isErrorTerminal())

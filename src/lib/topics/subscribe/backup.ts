@@ -81,7 +81,8 @@ export class BackupSink implements MessageSink {
     if (this.isClosed) return
 
     const sequence = from?.delivered.sequence ?? number
-    if (sequence <= (this.writer.totals.last?.sequence ?? 0)) {
+    const lastStoredSequence = this.writer.totals.last?.sequence ?? 0
+    if (sequence <= lastStoredSequence) {
       // Sequences must rise in a backup. The redelivery of a stored message is no loss.
       if (!this.ackSubjectsBySequence.has(sequence)) this.droppedSequences.add(sequence)
       return
@@ -97,7 +98,8 @@ export class BackupSink implements MessageSink {
       throw error
     }
 
-    if (from?.origin.consumer === undefined) return
+    const isFromDurable = from?.origin.consumer !== undefined
+    if (!isFromDurable) return
     this.ackSubjectsBySequence.set(sequence, frame.reply)
     this.shouldAcknowledge = from.origin.acknowledged ?? false
   }

@@ -44,9 +44,8 @@ class ConsumerTextWriter extends StdoutWriter {
     const headerSection = headers?.length
       ? ['', 'Headers:', '', ...headerLines(headers).map((line) => `  ${line}`), '', 'Data:']
       : []
-    this.output.writeText(
-      `${[`[${formatTimeOfDay()}] subj: ${subject} / ${counters}`, ...headerSection].join('\n')}\n\n`,
-    )
+    const headline = `[${formatTimeOfDay()}] subj: ${subject} / ${counters}`
+    this.output.writeText(`${[headline, ...headerSection].join('\n')}\n\n`)
     this.output.write(renderBody(data, {raw: true}))
     this.output.writeText('\n')
   }
@@ -135,7 +134,7 @@ class Printer implements Receiver {
   }
 
   chunk(): void {
-    const {output, acknowledger, options, ackSubjects: replies, pendingInConsumer} = this
+    const {output, acknowledger, options, ackSubjects, pendingInConsumer} = this
     this.ackSubjects = []
     // Undefined if the operating system has accepted the output at once.
     const printed = output.taken()
@@ -143,13 +142,14 @@ class Printer implements Receiver {
       ? this.waitAndNoteRandomDelay(printed, options.delay)
       : printed
     acknowledger?.sendWhenRead({
-      replies,
+      replies: ackSubjects,
       taken: readyToAcknowledge,
       end: output.position,
       pending: pendingInConsumer,
     })
     this.busy = readyToAcknowledge
 
+    // A later chunk may have replaced `busy` meanwhile.
     const resume = () => {
       if (this.busy === readyToAcknowledge) this.busy = undefined
     }

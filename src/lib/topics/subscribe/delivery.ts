@@ -44,8 +44,8 @@ type PipelineParts = Pick<MessagePipeline, 'sink' | 'limits' | 'stop'> & {
   acknowledger?: Acknowledger
   backup?: BackupSink
   worker?: Worker
-  /** Absent if the sink only outputs messages. A worker has this function, but no result. */
-  result?(): CaptureResult | ReportResult | undefined
+  /** Only a backup and a report have a result. */
+  getResult?(): CaptureResult | ReportResult
 }
 
 /** Opens what takes the messages: the output, a backup or a program, and their acknowledgement. */
@@ -72,11 +72,11 @@ export async function openPipeline(
   const backup = await openBackup(host, subjects, flags, acknowledger)
   const worker = await openWorker(host, flags, stop)
   const backupOrWorker = backup ?? worker
-  const {sink, result} = backupOrWorker
-    ? {sink: backupOrWorker, result: () => backup?.result}
+  const {sink, result: getResult} = backupOrWorker
+    ? {sink: backupOrWorker, result: backup && (() => backup.result)}
     : await openSink(flags, printing, output, host, acknowledger)
 
-  const parts = {
+  const parts: PipelineParts = {
     host,
     flags,
     sink,
@@ -87,7 +87,7 @@ export async function openPipeline(
     acknowledger,
     backup,
     worker,
-    result,
+    getResult,
   }
   return {sink, limits, stop, finish: (receiving) => finish(receiving, parts)}
 }
@@ -104,7 +104,7 @@ export async function openPipeline(
  * `throwIfTriggerOrExpectFailed` has the exceptions to this order.
  */
 async function finish(receiving: Promise<void>, parts: PipelineParts) {
-  const {host, flags, sink, limits, backup, worker, result} = parts
+  const {host, flags, sink, limits, backup, worker, getResult} = parts
   try {
     await waitForMessages(receiving, parts)
     await limits.trigger?.finish()
@@ -117,19 +117,22 @@ async function finish(receiving: Promise<void>, parts: PipelineParts) {
     await Promise.all([worker?.stop(), limits.trigger?.stop()])
   }
 
+  const result = getResult?.()
   // Unlike `interrupt`, `interruption.reason` is also set while --drain-timeout is running.
-  checkExpected(flags, limits, host.interruption.reason, result?.())
-  checkEnd(flags, limits, host.interruption.reason, result?.())
-  return result?.()
+  checkExpected(flags, limits, host.interruption.reason, result)
+  checkEnd(flags, limits, host.interruption.reason, result)
+  return result
 }
 
 /** Resolves when the last message is written, and all acknowledgements are confirmed. */
 function waitForMessages(receiving: Promise<void>, parts: PipelineParts): Promise<void> {
-  const {host, flags, limits, filter, output, acknowledger, result} = parts
+  const {host, flags, limits, filter, output, acknowledger, worker, getResult} = parts
   const written = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
   // A command that only prints ends as soon as the reader of stdout exits, even without another
   // message. One that does more goes on until a write fails. An acknowledger decides this itself.
-  const doesMoreThanPrint = result || savesToFiles(flags) || flags.expect || limits.trigger
+  const hasResult = getResult !== undefined
+  const doesMoreThanPrint =
+    hasResult || worker || savesToFiles(flags) || flags.expect || limits.trigger
   if (!acknowledger) return doesMoreThanPrint ? written : output.untilReaderExits(written)
 
   const timeout = () => (host.interrupt.aborted ? ACK_TIMEOUT_AFTER_INTERRUPT_MS : ACK_TIMEOUT_MS)
@@ -195,4 +198,6 @@ async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: Subscr
   })
 }
 
-const savesToFiles = ({dump = '-', backup}: SubscribeFlags) => dump !== '-' || backup !== undefined
+/** `--dump -` writes to stdout. */
+const savesToFiles = ({dump, backup}: SubscribeFlags) =>
+  (dump !== undefined && dump !== '-') || backup !== undefined

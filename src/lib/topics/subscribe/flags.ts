@@ -158,13 +158,13 @@ export const skipsDecoding = (flags: SubscribeFlags): boolean =>
   onlyCountsMessages(flags) ||
   isAnyGiven(flags, ['dump', 'backup', 'headers-only', 'subjects-only', 'translate', 'command'])
 
-/**
- * Whether messages may have to be acknowledged once they are written, which is the default for
- * those of a durable consumer.
- */
-export const mayAcknowledge = (flags: SubscribeFlags): boolean =>
-  flags.command === undefined &&
-  (flags.ack ?? (flags.durable !== undefined && !onlyCountsMessages(flags)))
+/** Whether messages may have to be acknowledged once they are written. */
+export function mayAcknowledge(flags: SubscribeFlags): boolean {
+  // With --command, the exit code of the program decides on each acknowledgement.
+  if (flags.command !== undefined) return false
+  const isDefault = flags.durable !== undefined && !onlyCountsMessages(flags)
+  return flags.ack ?? isDefault
+}
 
 const CONTRADICTIONS_BY_FLAG: Contradictions<SubscribeFlags> = {
   // --json prints one object per message, or one for a report.

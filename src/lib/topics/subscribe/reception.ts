@@ -21,6 +21,8 @@ const MAX_OPEN_REQUESTS = 100_000
 /** If the connection is lost this soon after a pause of reading, the pause is the reason. */
 const SLOW_CONSUMER_WINDOW_MS = 1000
 
+const NO_SUBSCRIPTION = -1
+
 export type ReceptionOptions = LimitOptions & {
   subjects: string[]
   queue?: string
@@ -68,8 +70,8 @@ export class Reception implements Listener {
   private readonly ended = deferred<void>()
   private readonly outages = new Outages()
   private nc!: NatsConnection
-  /** The ID of the subscription for --match-replies; -1 without that flag. */
-  private replySubscriptionId = -1
+  /** The subscription for --match-replies. */
+  private replySubscriptionId = NO_SUBSCRIPTION
   /** Whether the socket is not read, because the recipient is busy. Only `chunk` changes it. */
   private isPaused = false
   /** The `performance.now()` at which the last pause ended. */
@@ -134,8 +136,9 @@ export class Reception implements Listener {
 
   private subscribe(nc: NatsConnection): Subscription[] {
     const {subjects, queue, count, replies, ignore, isWanted} = this.options
+    const countsEveryMessage = ignore.length === 0 && !isWanted
     // With a limit at the server, surplus messages go to other members of the queue group.
-    const max = count > 0 && ignore.length === 0 && !isWanted ? count : undefined
+    const max = count > 0 && countsEveryMessage ? count : undefined
     const subscriptions = subjects.map((subject) => {
       const subscription = tapSubscription(nc, subject, this, {queue, max})
       this.recipient.subscribed?.(subscription.getID(), subject)
@@ -153,16 +156,17 @@ export class Reception implements Listener {
 
   message(frame: Frame): void {
     if (this.isClosed) return
-    if (frame.sid === this.replySubscriptionId) {
+    const isReply = frame.sid === this.replySubscriptionId
+    if (isReply) {
       const requestNumber = this.openRequests.get(frame.subject)
       if (requestNumber === undefined) return
       this.openRequests.delete(frame.subject)
-      this.deliver(frame, requestNumber, true)
+      this.deliver(frame, requestNumber, isReply)
     } else if (this.limits.accept(frame)) {
-      const matchesReplies = this.replySubscriptionId >= 0
+      const matchesReplies = this.replySubscriptionId !== NO_SUBSCRIPTION
       const hasReplySubject = frame.replyEnd > frame.replyStart
       if (matchesReplies && hasReplySubject) this.expectReply(frame.reply)
-      this.deliver(frame, this.limits.received, false)
+      this.deliver(frame, this.limits.received, isReply)
     }
   }
 

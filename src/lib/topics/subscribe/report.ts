@@ -118,17 +118,12 @@ export class Report implements MessageSink {
 
   /** The count of a message's subject. If the subject is the previous one, no string is created. */
   private findOrAddCount({chunk, subjectStart, subjectEnd}: Frame): Count {
+    const {previousCount, previousSubject: previous} = this
     if (
-      this.previousCount &&
-      chunk.compare(
-        this.previousSubject,
-        0,
-        this.previousSubject.length,
-        subjectStart,
-        subjectEnd,
-      ) === 0
+      previousCount &&
+      chunk.compare(previous, 0, previous.length, subjectStart, subjectEnd) === 0
     ) {
-      return this.previousCount
+      return previousCount
     }
 
     const key = chunk.toString('latin1', subjectStart, subjectEnd)
@@ -165,7 +160,7 @@ export class Graph implements MessageSink {
   private drawnAt = performance.now()
 
   constructor() {
-    this.timer = setInterval(() => this.draw(), 1000)
+    this.timer = setInterval(() => this.draw(), REDRAW_MS)
   }
 
   subscribed(id: number, subject: string): void {

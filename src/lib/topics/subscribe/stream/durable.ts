@@ -43,8 +43,7 @@ export async function openDurable(
   flags: SubscribeFlags,
   reporter: Reporter,
 ): Promise<{info: ConsumerInfo; acknowledged: boolean; leavesPending: boolean}> {
-  // Undefined if there is no such consumer. If the user may not look it up, it is assumed to exist,
-  // and this has only its names: `created` is missing.
+  // Undefined if there is no such consumer. If the user may not look it up, it is assumed to exist.
   const existing = await ifFound(consumerInfoIfPermitted(api, stream, name))
   const info = existing ?? (await createDurable(api, stream, name, flags))
   const {ack_policy: policy = 'explicit'} = info.config
@@ -66,27 +65,33 @@ export async function openDurable(
 
   const acknowledged = expectsAcks && flags.ack !== false && !onlyCountsMessages(flags)
   const subscribing = `Subscribing to JetStream Stream "${stream}" using`
-  const ignoredStart = STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
-  if (!existing) {
-    reporter.notice(`${subscribing} new pull consumer "${name}" ${describeStartForStream(flags)}`)
-  } else if (existing.created) {
-    reporter.notice(
-      `${subscribing} existing ${isPush(info.config) ? 'push' : 'pull'} consumer "${name}"`,
-    )
-    if (ignoredStart) {
-      reporter.inform(
-        `The consumer exists and continues from its position: --${ignoredStart} is ignored`,
-      )
-    }
+  if (existing) {
+    reporter.notice(`${subscribing} ${describeExisting(existing, name)}`)
+    reportIgnoredStart(existing, flags, reporter)
   } else {
-    reporter.notice(`${subscribing} consumer "${name}"`)
-    if (ignoredStart) {
-      reporter.inform(`Not permitted to look up the consumer: --${ignoredStart} is ignored`)
-    }
+    reporter.notice(`${subscribing} new pull consumer "${name}" ${describeStartForStream(flags)}`)
   }
   const leavesPending = expectsAcks && !acknowledged
   if (leavesPending) reporter.notice('Messages are not acknowledged, and will be delivered again')
   return {info, acknowledged, leavesPending}
+}
+
+/** If the user may not look up a consumer, its information has only the names. */
+const wasLookedUp = ({created}: ConsumerInfo) => Boolean(created)
+
+function describeExisting(info: ConsumerInfo, name: string): string {
+  if (!wasLookedUp(info)) return `consumer "${name}"`
+  return `existing ${isPush(info.config) ? 'push' : 'pull'} consumer "${name}"`
+}
+
+/** A flag such as --last applies only to a new consumer. */
+function reportIgnoredStart(info: ConsumerInfo, flags: SubscribeFlags, reporter: Reporter): void {
+  const ignored = STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
+  if (!ignored) return
+  const reason = wasLookedUp(info)
+    ? 'The consumer exists and continues from its position'
+    : 'Not permitted to look up the consumer'
+  reporter.inform(`${reason}: --${ignored} is ignored`)
 }
 
 async function createDurable(
@@ -117,8 +122,9 @@ async function createDurable(
  */
 export function limitToMaxAckPending({config}: ConsumerInfo, count: number): number {
   const maxAckPending = Number(config.max_ack_pending ?? 0)
+  const hasLimit = maxAckPending > 0 && config.ack_policy !== 'none'
   const isWithinLimit = count > 0 && count <= maxAckPending
-  return maxAckPending <= 0 || config.ack_policy === 'none' || isWithinLimit ? count : maxAckPending
+  return !hasLimit || isWithinLimit ? count : maxAckPending
 }
 
 /** Warns if a read without acknowledgements has ended before the last message. */
@@ -152,7 +158,8 @@ export function checkPushCount(
   reporter: Reporter,
 ): void {
   const maxDeliver = Number(config.max_deliver)
-  if (!isPush(config) || count === 0 || !(maxDeliver > 0)) return
+  const limitsDeliveries = maxDeliver > 0
+  if (!isPush(config) || count === 0 || !limitsDeliveries) return
 
   const cause = `${stream} > ${name} is a push consumer, so it sends more messages than --count`
   if (hasCommand && maxDeliver === 1 && pending > count) {
