@@ -53,7 +53,7 @@ export class ScheduleGuard {
   /**
    * Whether a schedule is to be guarded.
    *
-   * @param userHeaders its headers before the flags add Nats-Schedule, which would count as the user's
+   * @param userHeaders its headers before the flags add their own Nats-Schedule
    */
   static applies(userHeaders: HeaderList = []): boolean {
     return !userHeaders.some(([name]) => UNGUARDED_HEADERS.test(name))

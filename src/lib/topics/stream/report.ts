@@ -22,7 +22,7 @@ import {byName, lastSeen, renderTransform} from './sources.ts'
 const getStateIfOnline = (info: ListedStream) => (isOnline(info) ? info.state : undefined)
 
 /** The values by which `stream report` can sort, always in ascending order. */
-export const ORDERS = {
+export const SORT_KEYS = {
   bytes: (info: ListedStream) => getStateIfOnline(info)?.bytes ?? 0,
   consumers: (info: ListedStream) => getStateIfOnline(info)?.consumer_count ?? 0,
   messages: (info: ListedStream) => getStateIfOnline(info)?.messages ?? 0,
@@ -30,8 +30,11 @@ export const ORDERS = {
   storage: (info: ListedStream) => info.config.storage ?? 'file',
 }
 
-export function sortStreams(streams: ListedStream[], order: keyof typeof ORDERS): ListedStream[] {
-  const key = ORDERS[order]
+export function sortStreams(
+  streams: ListedStream[],
+  order: keyof typeof SORT_KEYS,
+): ListedStream[] {
+  const key = SORT_KEYS[order]
   return streams.toSorted(
     (a, b) => compareValues(key(a), key(b)) || compareValues(a.config.name, b.config.name),
   )

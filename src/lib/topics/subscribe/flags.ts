@@ -128,10 +128,10 @@ export const subscribeFlags = withGroups(
 
 export type SubscribeFlags = FlagValues<typeof declaredFlags> & {json?: boolean}
 
-export const STARTS = Object.keys(startFlags) as (keyof typeof startFlags)[]
+export const START_FLAGS = Object.keys(startFlags) as (keyof typeof startFlags)[]
 
 /** Flags that read a stream. */
-const STREAM_FLAGS = [...STARTS, 'stream', 'durable', 'direct'] as const
+const STREAM_FLAGS = [...START_FLAGS, 'stream', 'durable', 'direct'] as const
 
 /** Flags that count messages instead of showing them. */
 const COUNTING_FLAGS = ['report-subjects', 'report-subscriptions', 'graph'] as const
@@ -226,7 +226,7 @@ const CONTRADICTIONS_BY_FLAG: Contradictions<SubscribeFlags> = {
 export const contradictions = [
   CONTRADICTIONS_BY_FLAG,
   atMostOne(['dump', 'backup', 'headers-only', 'subjects-only', ...COUNTING_FLAGS]),
-  atMostOne(STARTS),
+  atMostOne(START_FLAGS),
 ]
 
 export const listIgnoredSubjects = ({'ignore-subject': values}: SubscribeFlags): string[] =>

@@ -22,7 +22,7 @@ import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {deliverPolicy} from '#core/jetstream/read/temporary.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {onlyCountsMessages, STARTS, type SubscribeFlags} from '../flags.ts'
+import {onlyCountsMessages, START_FLAGS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
 import {describeStartForStream, startFromFlags} from './source.ts'
 
@@ -86,7 +86,7 @@ function describeExisting(info: ConsumerInfo, name: string): string {
 
 /** A flag such as --last applies only to a new consumer. */
 function reportIgnoredStart(info: ConsumerInfo, flags: SubscribeFlags, reporter: Reporter): void {
-  const ignored = STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
+  const ignored = START_FLAGS.find((start) => flags[start] !== undefined && flags[start] !== false)
   if (!ignored) return
   const reason = wasLookedUp(info)
     ? 'The consumer exists and continues from its position'
