@@ -285,8 +285,8 @@ function readName(state: ParseState): ParseState | undefined {
   // `nats auth jwt decode` is `nats auth jwt`.
   if (id === 'auth:jwt' && /^(decode|de|d)$/.test(word)) return {...state, rest}
 
-  const name = own(node.names, word) ?? word
-  const child = own(node.children, name)
+  const name = getOwn(node.names, word) ?? word
+  const child = getOwn(node.children, name)
   return (
     child && {...state, node: child, id: id ? `${id}:${name}` : name, lastFlag: undefined, rest}
   )
@@ -325,7 +325,7 @@ const mayContinueSecret = ({lastFlag = '', rest: [word = '']}: ParseState) =>
   (['user', 'password', 'token', 'seed', 'jwt'].includes(lastFlag) || word.includes('@'))
 
 /** Ignores inherited properties such as `constructor`. */
-export function own<T>(table: Record<string, T>, name: string): T | undefined {
+export function getOwn<T>(table: Record<string, T>, name: string): T | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 

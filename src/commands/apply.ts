@@ -60,7 +60,7 @@ export default class Apply extends NatsCommand {
     const {flags, raw} = await this.parse(Apply)
     const paths = listPaths(raw)
     needSet(flags)
-    if (!flags['dry-run']) this.changes.begin()
+    if (!flags['dry-run']) this.changes.continueIfStdoutCloses()
     const context = nameOfContext(await this.settings())
 
     const wanted = await readManifests(paths, {

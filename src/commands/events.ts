@@ -128,7 +128,7 @@ export default class Events extends NatsCommand<Json> {
       stream === undefined
         ? listen(await this.connect(), sources, writer, interrupt, {
             reporter,
-            isMinimal: this.connections.isMinimal,
+            hasMinimalRequests: this.connections.hasMinimalRequests,
           })
         : readStoredEvents(
             await this.jetstream(),

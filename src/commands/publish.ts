@@ -74,7 +74,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
 
   private async store(composer: Composer, flags: PublishFlags): Promise<void> {
     // With --json, acknowledgements go to stdout. If its reader exits, publishing continues.
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
     const {publishToStream} = await import('#topics/publish/store.ts')
     const api = await this.jetstream()
     const output = {
@@ -83,7 +83,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
     }
     // An endless run stops when the reader of stdout exits, because nothing else would end it.
     const signal =
-      flags.count === Infinity ? this.changes.untilClosed(this.interrupt) : this.interrupt
+      flags.count === Infinity ? this.changes.abortIfStdoutCloses(this.interrupt) : this.interrupt
     await publishToStream(api, composer, flags, {output, signal})
   }
 }

@@ -91,7 +91,7 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
       encoder.encode(Buffer.from(fixedBody), args.subject, parseHeaders(flags.header))
     }
 
-    const interruptedOrClosed = this.changes.untilClosed(this.interrupt)
+    const interruptedOrClosed = this.changes.abortIfStdoutCloses(this.interrupt)
     const nc = await this.connect()
     if (args.body === undefined && flags.command === undefined && !flags.echo) {
       this.notice('No body or command supplied, enabling echo mode')

@@ -65,7 +65,7 @@ export default class Top extends NatsCommand {
     subs: Flags.boolean({summary: 'Show the subscriptions of each connection'}),
     raw: Flags.boolean({char: 'b', summary: 'Show exact numbers'}),
     'max-refresh': {
-      ...numberLimit(0)({summary: 'Stop after this many updates', meaning: 'no limit'}),
+      ...numberLimit(0)({summary: 'Stop after this many updates', minusOneMeans: 'no limit'}),
       char: 'r' as const,
     },
     output: Flags.string({

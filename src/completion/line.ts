@@ -1,7 +1,7 @@
 import {type FlagTable, flagTable} from '#core/base/flag-words.ts'
 import {flagTableWithAliases} from '#core/flags/aliases.ts'
 import {readTokens, type Token} from '#core/flags/tokens.ts'
-import {type Node, own} from '../argv.ts'
+import {getOwn, type Node} from '../argv.ts'
 import type {Arg, Command, Flag} from '../help/declarations.ts'
 
 /**
@@ -112,8 +112,8 @@ class LineReader {
   }
 
   private readNameOrArgument(word: string): void {
-    const name = own(this.node.names, word) ?? word
-    const child = this.argumentCount === 0 ? own(this.node.children, name) : undefined
+    const name = getOwn(this.node.names, word) ?? word
+    const child = this.argumentCount === 0 ? getOwn(this.node.children, name) : undefined
     if (child) {
       this.enter(child)
       return

@@ -22,7 +22,7 @@ export default class AccountInfo extends NatsCommand {
     }))
 
     const [identity, jetstream] = await Promise.all([
-      identify(nc, this.connections.isMinimal),
+      identify(nc, this.connections.hasMinimalRequests),
       asked,
     ])
 

@@ -58,7 +58,7 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
     }
     const filter = createFilter(flags)
 
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
     const log = (text: string) => this.log(text)
     const output = {progress: flags.progress, log, signal: this.interrupt}
     const source = new StoredBackup(args.source, output, {alwaysDigest: true})
@@ -66,7 +66,7 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
     const report = await editBackup(source, {target: args.target, filter, flags, version})
 
     this.log(renderEditReport(report))
-    this.changes.conclude(`Wrote the edited backup to ${report.target}`)
+    this.changes.logOutcomeLast(`Wrote the edited backup to ${report.target}`)
     return report
   }
 }

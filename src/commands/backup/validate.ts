@@ -26,7 +26,7 @@ The backup must be from nats-server 2.15 or later.`
   async run() {
     const {args, flags} = await this.parse(BackupValidate)
     // The exit code is the result, also if the reader of stdout exits.
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
     const read = (folder: string) => this.validate(folder, flags.progress)
     const streams = listAccountStreams(args.directory)
     if (streams.length === 0) return read(args.directory)

@@ -48,7 +48,7 @@ export default class BenchCompare extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(BenchCompare)
     // The report and the exit code must not be lost if the reader of stdout exits early.
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
     const assertions = (flags.assert ?? []).map(parseAssertion)
     const reports = prepareReports({html: flags.html}, this.reporter, this.jsonOutput)
     if (args.files.filter((file) => file === '-').length > 1) {
@@ -59,7 +59,7 @@ export default class BenchCompare extends NatsCommand {
     const isSingleFile = files.length === 1
     // A group has the results that are compared with each other, such as the same job in each file.
     const groups = groupResults(files)
-    const relative = assertions.find((assertion) => assertion.relative)
+    const relative = assertions.find((assertion) => assertion.isRatio)
     if (relative && groups.every(({entries}) => entries.length < 2)) {
       throw new UsageError(
         `--assert ${JSON.stringify(relative.text)} needs at least two results to compare`,

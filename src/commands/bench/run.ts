@@ -49,7 +49,7 @@ export default class BenchRun extends BenchCommand {
   async run() {
     const {args, flags} = await this.parse(BenchRun)
     // From here on, the command continues if the reader of stdout exits.
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
 
     const planFile = await loadPlan(args.plan, this.interrupt)
     const stages = selectStages(planFile.stages, flags.stage)

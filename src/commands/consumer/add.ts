@@ -136,7 +136,7 @@ export default class ConsumerAdd extends NatsCommand {
     if (equivalentCommandLine) this.notice(equivalentCommandLine)
 
     const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
-    const endsWithOutcome = this.changes.conclude(outcome)
+    const endsWithOutcome = this.changes.logOutcomeLast(outcome)
     // Outside of a terminal, the outcome is reported only after prompts or an update.
     if (!endsWithOutcome && (equivalentCommandLine || isChanged)) this.notice(outcome)
   }

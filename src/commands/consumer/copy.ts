@@ -80,7 +80,7 @@ export default class ConsumerCopy extends NatsCommand {
     this.log(renderConsumerInfo(info))
     const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
     // A terminal gets the outcome as its last line. Otherwise only an update is reported.
-    this.changes.conclude(outcome, isChanged ? (text) => this.notice(text) : undefined)
+    this.changes.logOutcomeLast(outcome, isChanged ? (text) => this.notice(text) : undefined)
     return info
   }
 

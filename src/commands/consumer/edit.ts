@@ -93,7 +93,7 @@ export default class ConsumerEdit extends NatsCommand {
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
     this.log(renderConsumerInfo(info))
-    this.changes.conclude(`${title} was updated`)
+    this.changes.logOutcomeLast(`${title} was updated`)
     return info
   }
 }

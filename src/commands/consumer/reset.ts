@@ -75,7 +75,7 @@ export default class ConsumerReset extends NatsCommand {
     const info = await resetConsumer(api, reset, announcement)
 
     this.log(renderConsumerState(info))
-    this.changes.conclude(`${title} was reset`)
+    this.changes.logOutcomeLast(`${title} was reset`)
     return info
   }
 

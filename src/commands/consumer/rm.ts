@@ -102,7 +102,7 @@ export default class ConsumerRm extends BulkCommand {
       run: async (announcement) => {
         if (shown) checkSame(shown, await consumerInfo(api, stream, name))
         await deleteConsumer(api, stream, name, announcement)
-        this.changes.reportDeletion(`Deleted Consumer ${stream} > ${name}`)
+        this.changes.logDeletionToStderr(`Deleted Consumer ${stream} > ${name}`)
         return removed
       },
     }

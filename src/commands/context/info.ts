@@ -1,6 +1,10 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
 import {NotFoundError} from '#core/base/errors.ts'
-import {contextPath, readContext, selectedContext} from '#core/connection/context-store/store.ts'
+import {
+  contextPath,
+  readContext,
+  selectedContextName,
+} from '#core/connection/context-store/store.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {connectionFailure, tryConnection} from '#topics/context/check.ts'
@@ -28,7 +32,7 @@ export default class ContextInfo extends ContextCommand {
   async run() {
     const {args, flags} = await this.parse(ContextInfo)
     this.warnOfUnusedFlags((flag) => flag === 'timeout' && flags.connect)
-    const name = args.name ?? selectedContext() ?? (await this.pick())
+    const name = args.name ?? selectedContextName() ?? (await this.pick())
     const saved = {name, path: contextPath(name), context: readContext(name)}
     const attempt = flags.connect ? await tryConnection(saved, flags, this.reporter) : undefined
 

@@ -1,7 +1,7 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
 import {maskServerUrls} from '#core/base/secrets.ts'
 import {READ_ONLY} from '#core/connection/context-store/context.ts'
-import {listContexts, selectedContext} from '#core/connection/context-store/store.ts'
+import {listContexts, selectedContextName} from '#core/connection/context-store/store.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {sanitize} from '#core/output/sanitize.ts'
@@ -35,7 +35,7 @@ export default class ContextLs extends ContextBaseCommand {
     this.warnOfUnusedFlags()
 
     const {contexts, broken} = listContexts()
-    const selected = selectedContext()
+    const selected = selectedContextName()
 
     for (const {error} of broken) this.inform(error.message)
     const described = contexts.map(

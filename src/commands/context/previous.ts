@@ -1,5 +1,5 @@
 import {NotFoundError} from '#core/base/errors.ts'
-import {previousContext} from '#core/connection/context-store/store.ts'
+import {previousContextName} from '#core/connection/context-store/store.ts'
 import {ContextCommand} from '#topics/context/command.ts'
 
 export default class ContextPrevious extends ContextCommand {
@@ -11,7 +11,7 @@ export default class ContextPrevious extends ContextCommand {
   async run() {
     await this.parse(ContextPrevious)
     this.warnOfUnusedFlags()
-    const name = previousContext()
+    const name = previousContextName()
     if (name === undefined) {
       throw new NotFoundError('no context was selected before', 'select one: nats context select')
     }

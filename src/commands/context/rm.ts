@@ -1,4 +1,4 @@
-import {contextExists, notFound, selectedContext} from '#core/connection/context-store/store.ts'
+import {contextExists, notFound, selectedContextName} from '#core/connection/context-store/store.ts'
 import {removeContext} from '#core/connection/context-store/write.ts'
 import {Args, confirmationFlags, examples, forceOverrideFlag, yes} from '#core/flags/flags.ts'
 import {ContextCommand, pickContext} from '#topics/context/command.ts'
@@ -28,7 +28,7 @@ export default class ContextRm extends ContextCommand {
     if (flags['dry-run']) {
       return this.changes.preview(
         exists ? `remove the context "${name}"` : `remove nothing: there is no context "${name}"`,
-        {name, removed: exists, unselected: exists && selectedContext() === name},
+        {name, removed: exists, unselected: exists && selectedContextName() === name},
         exists,
       )
     }

@@ -132,7 +132,7 @@ export default class DeadLettersDrop extends NatsCommand {
     ]
     if (letters.error) throw stoppedAfter(steps, letters.error, result)
 
-    this.changes.reportDeletion(`Deleted ${describe(left)}`)
+    this.changes.logDeletionToStderr(`Deleted ${describe(left)}`)
     decoder?.finish(result)
     return result
   }

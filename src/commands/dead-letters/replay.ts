@@ -114,7 +114,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     const change = {effect: `publish ${description}`, question: `Publish ${description}?`, streams}
     const announcement = await (isChange
       ? this.changes.confirmLoss(change, flags)
-      : this.changes.announceLoss(change, flags))
+      : this.changes.confirmLossIfAny(change, flags))
 
     if (flags.force) this.announceEffects(plan, to)
     else if (isChange) plan = await this.planAgain(api, plan, originals, selected, to)
@@ -207,8 +207,10 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     warnOfLeftovers(replayed, this.reporter)
 
     if (!stopped) this.notice(`Published ${counted(published, 'message')} again`)
-    if (deleted.size > 0) this.changes.reportDeletion(`Deleted ${describeOriginals([...deleted])}`)
-    if (letters > 0) this.changes.reportDeletion(`Deleted ${counted(letters, 'dead letter')}`)
+    if (deleted.size > 0) {
+      this.changes.logDeletionToStderr(`Deleted ${describeOriginals([...deleted])}`)
+    }
+    if (letters > 0) this.changes.logDeletionToStderr(`Deleted ${counted(letters, 'dead letter')}`)
     if (stopped) {
       throw stoppedAfter(
         [{done: published, planned: plan.copies.length, noun: 'message'}],

@@ -41,7 +41,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
     for await (const found of selected.read()) {
       const {letter, message, problem} = found
       if (form === 'json') {
-        if (message) decoder?.apply(message.message)
+        if (message) decoder?.decodeInPlace(message.message)
         this.emit(toLetterRecord(found))
         await output.busy
         continue

@@ -11,7 +11,7 @@ import {toWantedBucket} from '#core/jetstream/change/wanted.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import type {Difference} from '#core/jetstream/config/fields.ts'
 import {streamAdvice} from '#topics/diagnosis/lint/catalog.ts'
-import {addFlags, kvGroups, newKvConfig, renderKvInfo} from '#topics/kv/config.ts'
+import {addFlags, kvHelpGroups, newKvConfig, renderKvInfo} from '#topics/kv/config.ts'
 
 export default class KvAdd extends NatsCommand {
   readonly impact = 'writes'
@@ -28,7 +28,7 @@ export default class KvAdd extends NatsCommand {
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'storage']
   static override flags = withFieldNames(
     BUCKET_FIELDS,
-    withGroups(kvGroups, {...addFlags, ...lossFlags}),
+    withGroups(kvHelpGroups, {...addFlags, ...lossFlags}),
   )
   static override takesPrintedValues = true
   static override argumentAdvice = {invalid: '`nats kv put BUCKET KEY VALUE` adds a key'}
@@ -57,7 +57,7 @@ export default class KvAdd extends NatsCommand {
 
     const {info} = added
     this.log(renderKvInfo(info))
-    this.changes.conclude(describeAdded(`Bucket ${args.bucket}`, added))
+    this.changes.logOutcomeLast(describeAdded(`Bucket ${args.bucket}`, added))
     for (const advice of streamAdvice(info)) this.reporter.warnUnlessJson(advice)
     // Servers omit the window of a mirror, which detects no duplicates.
     return {bucket: args.bucket, ...info, config: {duplicate_window: 0, ...info.config}}

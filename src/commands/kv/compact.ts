@@ -53,7 +53,7 @@ export default class KvCompact extends NatsCommand {
 
     const removed = await compact(bucket, options, announcement)
 
-    this.changes.reportDeletion(`Removed ${describe(removed)}`)
+    this.changes.logDeletionToStderr(`Removed ${describe(removed)}`)
     return {bucket: bucket.name, ...removed}
   }
 }

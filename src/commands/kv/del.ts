@@ -73,7 +73,7 @@ export default class KvDel extends NatsCommand {
 
     const revision = await deleteKey(bucket, key, flags.revision)
 
-    if (mayHaveValue) this.changes.reportDeletion(`Deleted ${describeKey(bucket, key)}`)
+    if (mayHaveValue) this.changes.logDeletionToStderr(`Deleted ${describeKey(bucket, key)}`)
     return {bucket: name, key, revision}
   }
 

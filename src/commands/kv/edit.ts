@@ -14,7 +14,7 @@ import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {OLD_PREFIX_KEY} from '#core/jetstream/config/metadata.ts'
 import {counted} from '#core/output/human.ts'
 import {BucketEditCommand} from '#topics/bucket/edit-command.ts'
-import {changeKvConfig, editFlags, kvGroups, renderKvInfo} from '#topics/kv/config.ts'
+import {changeKvConfig, editFlags, kvHelpGroups, renderKvInfo} from '#topics/kv/config.ts'
 import type {Lifetimes} from '#topics/kv/detach/originals.ts'
 import {countedEntries} from '#topics/kv/record.ts'
 
@@ -28,7 +28,7 @@ export default class KvEdit extends BucketEditCommand {
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'dry-run']
   static override flags = withFieldNames(
     BUCKET_FIELDS,
-    withGroups(kvGroups, {...editFlags, ...confirmationFlags}),
+    withGroups(kvHelpGroups, {...editFlags, ...confirmationFlags}),
   )
   static override takesPrintedValues = true
 
@@ -71,7 +71,9 @@ export default class KvEdit extends BucketEditCommand {
 
     this.log(renderKvInfo(info))
     const isUpdated = announcement !== undefined || shouldRename
-    this.changes.conclude(`Bucket ${args.bucket} ${isUpdated ? 'was updated' : 'was not changed'}`)
+    this.changes.logOutcomeLast(
+      `Bucket ${args.bucket} ${isUpdated ? 'was updated' : 'was not changed'}`,
+    )
     return {bucket: args.bucket, ...info}
   }
 
@@ -88,7 +90,7 @@ export default class KvEdit extends BucketEditCommand {
     if (stored > 0) this.notice(`Stored ${countedEntries(stored)} again, as keys of ${bucket}`)
 
     if (removed > 0) {
-      this.changes.reportDeletion(
+      this.changes.logDeletionToStderr(
         `Removed ${counted(removed, 'message')} under the name of the origin`,
       )
     }

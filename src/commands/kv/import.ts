@@ -87,7 +87,7 @@ If the import stops early, it reports the line to continue from (--from-line).`
     const {state} = await streamInfo(api, stream)
     const replaced = minus(plus(before.state.messages, stored), state.messages)
     if (replaced > 0) {
-      this.changes.reportDeletion(`Replaced ${counted(replaced, 'earlier revision')}`)
+      this.changes.logDeletionToStderr(`Replaced ${counted(replaced, 'earlier revision')}`)
     }
   }
 }

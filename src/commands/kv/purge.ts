@@ -68,7 +68,7 @@ export default class KvPurge extends NatsCommand {
 
     const revision = await purgeKey(bucket, key, flags, announcement)
 
-    if (mayHaveValue) this.changes.reportDeletion(`Purged ${keyAndHistory}`)
+    if (mayHaveValue) this.changes.logDeletionToStderr(`Purged ${keyAndHistory}`)
     return {...result, revision}
   }
 
@@ -98,7 +98,7 @@ export default class KvPurge extends NatsCommand {
 
     const purged = await purgeMatching(bucket, key, announcement)
 
-    this.changes.reportDeletion(`Purged ${describe(purged)}`)
+    this.changes.logDeletionToStderr(`Purged ${describe(purged)}`)
     return {bucket: bucket.name, key, purged}
   }
 }

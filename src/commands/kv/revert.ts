@@ -71,7 +71,7 @@ ${TTL_NOTE}`
     }
 
     this.log(() => renderHistory(bucket.name, key, rows))
-    this.changes.conclude(`Reverted ${bucket.name} > ${key} to revision ${args.revision}`)
+    this.changes.logOutcomeLast(`Reverted ${bucket.name} > ${key} to revision ${args.revision}`)
     return {bucket: bucket.name, key, revision, reverted_to: args.revision}
   }
 }

@@ -37,7 +37,7 @@ export default class ObjectAdd extends NatsCommand {
 
     const {info} = added
     this.log(renderObjectStoreInfo(info))
-    this.changes.conclude(describeAdded(`Bucket ${args.bucket}`, added))
+    this.changes.logOutcomeLast(describeAdded(`Bucket ${args.bucket}`, added))
     return {bucket: args.bucket, ...info}
   }
 }

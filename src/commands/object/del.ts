@@ -135,7 +135,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const {revision} = await removeObject(api, bucket, stored, announcement)
 
     // A terminal shows this line last, after the information about the bucket.
-    this.changes.concludeDeletion(`Removed ${bucket} > ${name}`)
+    this.changes.logDeletionLast(`Removed ${bucket} > ${name}`)
     // A user who may delete objects is not always permitted to read the state of the bucket. Other
     // errors are ignored too, because the object is deleted.
     const info = this.jsonOutput
@@ -161,7 +161,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     const removed = await removeMarkers(api, bucket, deleted, announcement)
 
-    this.changes.reportDeletion(`Removed ${counted(removed, 'marker')} of bucket ${bucket}`)
+    this.changes.logDeletionToStderr(`Removed ${counted(removed, 'marker')} of bucket ${bucket}`)
     return {bucket, markers: removed}
   }
 
@@ -201,7 +201,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     const removed = await removeOrphans(api, bucket, abandoned, announcement, this.reporter)
 
-    this.changes.reportDeletion(
+    this.changes.logDeletionToStderr(
       `Removed orphaned chunks of bucket ${bucket}: ${formatOrphanTotals(removed)}`,
     )
     return {bucket, orphans: removed}

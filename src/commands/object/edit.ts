@@ -29,7 +29,9 @@ export default class ObjectEdit extends BucketEditCommand {
 
     this.log(renderObjectStoreInfo(info))
     const isUpdated = announcement !== undefined
-    this.changes.conclude(`Bucket ${args.bucket} ${isUpdated ? 'was updated' : 'was not changed'}`)
+    this.changes.logOutcomeLast(
+      `Bucket ${args.bucket} ${isUpdated ? 'was updated' : 'was not changed'}`,
+    )
     return {bucket: args.bucket, ...info}
   }
 }

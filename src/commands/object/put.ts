@@ -87,7 +87,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
         streams: [toStreamName(OBJECT, bucket)],
         asks: replaced && 'required',
       }
-      const announcement = await this.changes.announceLoss(plan, flags)
+      const announcement = await this.changes.confirmLossIfAny(plan, flags)
 
       const bar =
         flags.progress && source.size !== undefined ? new Progress(source.size, 'bytes') : undefined
@@ -102,12 +102,12 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       const stored = await putObject(api, source, object, hooks).finally(() => bar?.finish())
 
       if (replaced) {
-        this.changes.reportDeletion(
+        this.changes.logDeletionToStderr(
           `Replaced ${bucket} > ${name} (${formatBytes(replaced.meta.size)})`,
         )
       }
       this.log(`\n${renderObject(stored)}`)
-      this.changes.conclude(`Stored ${bucket} > ${name}`)
+      this.changes.logOutcomeLast(`Stored ${bucket} > ${name}`)
       return {...stored.meta, revision: stored.revision}
     } finally {
       await source.close()

@@ -32,7 +32,7 @@ export default class ObjectSeal extends NatsCommand {
     }
     const info = config.sealed ? before : await bucketInfo(api, OBJECT, bucket)
 
-    this.changes.conclude(`${bucket} has been sealed`, (line) => this.log(line))
+    this.changes.logOutcomeLast(`${bucket} has been sealed`, (line) => this.log(line))
     this.log(renderObjectStoreInfo(info))
     return {bucket, ...info}
   }

@@ -67,7 +67,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
   async run() {
     const {args, flags} = await this.parse(ObjectSync)
     // From here on, the command completes its work even if the reader of stdout exits.
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
     const {down, 'dry-run': isDry} = flags
     const bucket = args.bucket
     if (down) refuseStdout(args.dir, 'a folder')
@@ -109,7 +109,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
         ...question,
       }
 
-      const announcement = await this.changes.announceLoss(change, flags)
+      const announcement = await this.changes.confirmLossIfAny(change, flags)
       await performActions(api, {folder, bucket}, plan.actions, {
         announcement,
         signal,
@@ -120,7 +120,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
 
       const deleted = succeeded.filter(isDeletion).length
       if (deleted > 0) {
-        this.changes.reportDeletion(`Deleted ${counted(deleted, targetNoun)} in ${target}`)
+        this.changes.logDeletionToStderr(`Deleted ${counted(deleted, targetNoun)} in ${target}`)
       }
     }
 

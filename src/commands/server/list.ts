@@ -63,7 +63,7 @@ export default class ServerList extends NatsCommand {
     }
 
     const question = {kind: 'STATSZ', select: selected(flags), expect: expect || undefined} as const
-    const {faults, active, unchecked} = await servers.ask(question, read)
+    const {faults, serverCount, unchecked} = await servers.ask(question, read)
 
     const rows = orderServers(found, flags.sort, flags.reverse)
     if (flags.csv) {
@@ -75,8 +75,10 @@ export default class ServerList extends NatsCommand {
     }
 
     const isEverywhere = !flags.host && !flags.cluster && !flags.tags
-    if (isEverywhere && expect && active > expect) {
-      this.inform(`${formatNumber(active)} servers are active, more than the expected ${expect}`)
+    if (isEverywhere && expect && serverCount > expect) {
+      this.inform(
+        `${formatNumber(serverCount)} servers are active, more than the expected ${expect}`,
+      )
     }
 
     for (const warning of describeUnchecked(unchecked)) this.inform(warning)

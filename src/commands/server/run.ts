@@ -85,7 +85,7 @@ export default class ServerRun extends LaunchCommand<
     const isProblem = (line: string) =>
       /\[(WRN|ERR|FTL)\]/.test(line) && !(flags.cluster && line.includes(ROUTE_ERROR))
     const onLog = showLog(this.reporter, (line) => flags.trace || (isRunning && isProblem(line)))
-    const interrupt = this.changes.untilClosed(this.interrupt)
+    const interrupt = this.changes.abortIfStdoutCloses(this.interrupt)
     const config = operator ? await createOperatorConfig(operator) : flags.config
 
     const system = config === undefined ? await SystemUser.createFor(binary, context) : undefined

@@ -77,7 +77,7 @@ Instances with the same name share the requests. Headers of the reply identify t
       this.reporter,
     )
 
-    const signal = this.changes.untilClosed(this.interrupt)
+    const signal = this.changes.abortIfStdoutCloses(this.interrupt)
     const nc = await this.connect()
     await serve(nc, {
       name,

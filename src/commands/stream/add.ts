@@ -109,12 +109,12 @@ export default class StreamAdd extends NatsCommand {
   }
 
   /**
-   * A terminal gets the outcome in its last line, which `conclude` prints when the command ends. A
-   * script gets "was created" first, as from the Go client, even if the stream existed.
+   * A terminal gets the outcome in its last line, which `logOutcomeLast` prints when the command
+   * ends. A script gets "was created" first, as from the Go client, even if the stream existed.
    */
   private showAdded(added: Added<StreamInfo>, equivalentCommandLine: string | undefined): void {
     const title = `Stream ${added.info.config.name}`
-    const endsWithOutcome = this.changes.conclude(describeAdded(title, added))
+    const endsWithOutcome = this.changes.logOutcomeLast(describeAdded(title, added))
     if (!endsWithOutcome) this.log(`${title} was created\n`)
     this.log(renderStreamInfo(added.info))
     for (const advice of streamAdvice(added.info)) this.reporter.warnUnlessJson(advice)

@@ -82,7 +82,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     const title = `Stream ${info.config.name}`
     const note = origins.length > 0 ? '' : '; messages were not copied (see `nats help backups`)'
     // A terminal gets the outcome as its last line. A script gets the line of the Go client first.
-    this.changes.conclude(describeAdded(title, added) + note, () =>
+    this.changes.logOutcomeLast(describeAdded(title, added) + note, () =>
       this.log(`${title} was created\n`),
     )
     this.log(renderStreamInfo(info))

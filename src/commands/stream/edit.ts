@@ -94,7 +94,7 @@ export default class StreamEdit extends NatsCommand {
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
     // A terminal gets this line last. A script gets it first.
-    this.changes.conclude(`${title} was updated`, (line) => this.log(`${line}\n`))
+    this.changes.logOutcomeLast(`${title} was updated`, (line) => this.log(`${line}\n`))
     this.log(renderStreamInfo(info))
     for (const advice of streamAdvice(info, present)) this.reporter.warnUnlessJson(advice)
     return info

@@ -72,7 +72,7 @@ export default class StreamGet extends NatsCommand {
 
     const message = toMessage(stored)
     if (command !== undefined) message.data = await new Translation(command).bodyOf(message)
-    decoder?.apply(message)
+    decoder?.decodeInPlace(message)
 
     this.log(flags.raw ? message.data : renderItem(stream, stored, message))
     const result = withMessage(stored, message)

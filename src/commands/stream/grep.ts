@@ -122,7 +122,8 @@ The exit code is 1 if nothing matches.`
       writer.write(stored, extraJson)
     })
 
-    const searchMessage = (message: Message) => decoder?.finds(message, matcher) ?? matcher(message)
+    const searchMessage = (message: Message) =>
+      decoder?.matchesSearch(message, matcher) ?? matcher(message)
     let matchCount = 0
     /** Returns true to stop reading: after the last match and the messages that follow it. */
     const onMessage: Receiver['message'] = (frame, delivery) => {

@@ -94,7 +94,7 @@ export default class StreamPurge extends BulkCommand {
     const run = async (announcement: Announcement) => {
       const purged = await purge(api, plan, flags, announcement)
       // In a terminal, this line comes last, after the state of the stream.
-      this.changes.concludeDeletion(describePurged(name, purged))
+      this.changes.logDeletionLast(describePurged(name, purged))
       const result = {...(await streamInfo(api, name)), purged}
       this.log(`\n${renderStreamState(result)}`)
       return result

@@ -103,7 +103,7 @@ export default class StreamRm extends BulkCommand {
       dryRunResult: toRemoved(name, info),
       run: async (announcement) => {
         const lastInfo = await remove(announcement)
-        this.changes.reportDeletion(`Deleted Stream ${name}${describeStreamContent(lastInfo)}`)
+        this.changes.logDeletionToStderr(`Deleted Stream ${name}${describeStreamContent(lastInfo)}`)
         return toRemoved(name, lastInfo)
       },
     }

@@ -55,7 +55,7 @@ export default class StreamRmm extends NatsCommand {
       throw isBeyond ? new NotFoundError(`sequence ${seq} not found (${error.errCode})`) : error
     })
 
-    this.changes.reportDeletion(`Deleted message ${seq} of Stream ${stream}`)
+    this.changes.logDeletionToStderr(`Deleted message ${seq} of Stream ${stream}`)
     return result
   }
 }

@@ -30,7 +30,7 @@ export default class StreamSeal extends NatsCommand {
       : await updateStream(api, config, {config: {...config, sealed: true}}, announcement)
 
     this.log(renderStreamInfo(info))
-    this.changes.conclude(`Stream ${stream} was sealed`)
+    this.changes.logOutcomeLast(`Stream ${stream} was sealed`)
     return info
   }
 }

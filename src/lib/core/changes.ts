@@ -43,7 +43,7 @@ export class Changes {
    * exits (`| grep -q X`), the command then completes its work instead of ending half-way, and the
    * exit code is that of the work. `show` and `confirm` call it themselves.
    */
-  begin(): void {
+  continueIfStdoutCloses(): void {
     continueWithoutOutput()
   }
 
@@ -53,7 +53,7 @@ export class Changes {
    *
    * @returns a signal that is aborted with `interrupt`, or when the reader of stdout exits
    */
-  untilClosed(interrupt: AbortSignal): AbortSignal {
+  abortIfStdoutCloses(interrupt: AbortSignal): AbortSignal {
     const closed = new AbortController()
     continueWithoutOutput(() => closed.abort())
     return AbortSignal.any([interrupt, closed.signal])
@@ -64,7 +64,7 @@ export class Changes {
    * stderr, like the question.
    */
   show(text: Text, {force, 'dry-run': isDryRun}: {force?: boolean; 'dry-run'?: boolean}): void {
-    if (!isDryRun) this.begin()
+    if (!isDryRun) this.continueIfStdoutCloses()
     const isAsking = !force && !isDryRun && shouldAsk('required')
     if (isAsking && !this.isStdoutSeen()) writeStderr(styled`${text}\n`)
     else this.output.log(text)
@@ -96,7 +96,7 @@ export class Changes {
     {force}: {force?: boolean},
     {kind = 'required', flag = '--force'}: {kind?: QuestionKind; flag?: string} = {},
   ): Promise<boolean> {
-    this.begin()
+    this.continueIfStdoutCloses()
     if (force || (kind !== 'required' && !shouldAsk(kind))) return false
 
     const text = this.withTarget(question)
@@ -142,7 +142,7 @@ export class Changes {
    * method, but also asks if there is no loss. Without a terminal, --force is required.
    */
   confirmLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
-    return this.announceLoss({...plan, asks: 'required'}, flags)
+    return this.confirmLossIfAny({...plan, asks: 'required'}, flags)
   }
 
   /**
@@ -154,11 +154,11 @@ export class Changes {
    * @throws Exit (10) with --dry-run; CliError if the user declines, or (8) if the loss has grown
    *   during the question
    */
-  async announceLoss(
+  async confirmLossIfAny(
     {replacement, ...plan}: LossPlan & {replacement?: Replacement},
     flags: LossFlags,
   ): Promise<Announcement> {
-    if (!flags['dry-run']) this.begin()
+    if (!flags['dry-run']) this.continueIfStdoutCloses()
     const {needsConfirmation} = await this.showReplacement(replacement)
     if (needsConfirmation) plan.asks ??= 'timed'
     const {Announcement} = await import('#core/jetstream/api/destructive/announcement.ts')
@@ -177,15 +177,15 @@ export class Changes {
    *   with NATS_COMPAT=go
    * @returns whether the line is printed
    */
-  conclude(outcome: string, otherwise?: (outcome: string) => void): boolean {
-    const isWatched = this.isWatched()
+  logOutcomeLast(outcome: string, otherwise?: (outcome: string) => void): boolean {
+    const isWatched = this.isReadInTerminal()
     if (isWatched) beforeEnd(() => this.output.log(outcome))
     else otherwise?.(outcome)
     return isWatched
   }
 
   /** Whether stdout and stderr are a terminal, without --json and without NATS_COMPAT=go. */
-  isWatched(): boolean {
+  isReadInTerminal(): boolean {
     return this.isStdoutSeen() && isErrorTerminal() && !followsGoClient()
   }
 
@@ -193,12 +193,12 @@ export class Changes {
    * Like `logDeletion`, for a deletion that a long result follows. In a terminal, the line is
    * printed when the command ends.
    */
-  concludeDeletion(text: string): void {
-    this.conclude(this.withTarget(text), () => this.logDeletion(text))
+  logDeletionLast(text: string): void {
+    this.logOutcomeLast(this.withTarget(text), () => this.logDeletion(text))
   }
 
   /** Reports on stderr what was deleted, with the target. --json omits the line. */
-  reportDeletion(text: string): void {
+  logDeletionToStderr(text: string): void {
     this.output.reporter.notice(this.withTarget(text))
   }
 
@@ -212,7 +212,7 @@ export class Changes {
       return
     }
     this.output.log(text)
-    this.reportDeletion(text)
+    this.logDeletionToStderr(text)
   }
 
   /** Puts the target in front of a text, if the command has connected: `[prod] Really …?` */

@@ -167,7 +167,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Waits until slow pipes have taken the output, which can still fail. */
   private async waitForReaders(ending: Ending): Promise<Ending> {
     // A command may have asked for more time after a signal, but a stalled reader does not get it.
-    this.interruption.limitGrace()
+    this.interruption.dropExtraGrace()
     try {
       await waitForAllOutput()
       return ending
@@ -191,7 +191,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       printResult(result, this.jsonOutput)
       throwIfOutputFailed()
       if (this.lostWildcardAdvice) this.warn(this.lostWildcardAdvice)
-      return {goClient, exitCode: ExitCode.Done, signalCode: this.interruption.exitCode, result}
+      return {goClient, exitCode: ExitCode.Done, signalCode: this.interruption.signalCode, result}
     } catch (error) {
       const exitCode = await this.reportFailure(error)
       return {goClient, exitCode, kind: (error as CliError | undefined)?.kind}

@@ -33,7 +33,7 @@ export async function explainFailure(error: unknown, run: FailedRun): Promise<Er
   // nobody reads stderr.
   if (connections?.isUsed && !isStderrDiscarded()) {
     const {explainApiError} = await import('#core/jetstream/hints/explain.ts')
-    await explainApiError(error, run.command, connections.isMinimal)
+    await explainApiError(error, run.command, connections.hasMinimalRequests)
   }
 
   const described =
@@ -51,11 +51,7 @@ export async function explainFailure(error: unknown, run: FailedRun): Promise<Er
     described.hint = lostWildcardAdvice
   }
 
-  const {
-    unusedSystemContext: system,
-    overruledWarning,
-    hasFailed: hasFailedToConnect,
-  } = connections ?? {}
+  const {unusedSystemContext: system, overruledWarning, hasFailedToConnect} = connections ?? {}
   if (system && described.exitCode === ExitCode.Auth) {
     described.hint = `the context ${system} has the system account: add --context ${quoteForShell(system)}`
   }

@@ -43,10 +43,10 @@ export type Acknowledging = (context: Context) => {
 }
 
 export const inBatches: Acknowledging = ({api, reporter}) => {
-  const acknowledger = new Acknowledger(api.connection, {kind: '+ACK', isRequested: true})
+  const acknowledger = new Acknowledger(api.connection, {kind: '+ACK', acksOnceWritten: true})
   return {
     send: (reply) =>
-      acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0}),
+      acknowledger.sendWhenRead({replies: [reply], written: undefined, outputEnd: 0, pending: 0}),
     finish: (work) => acknowledger.finish(work, {timeout: () => api.timeout, reporter}),
   }
 }

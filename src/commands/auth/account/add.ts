@@ -64,7 +64,7 @@ export default class AuthAccountAdd extends NatsCommand {
 
     if (!isGiven && !asks) this.inform(describeDefaults('JetStream is off without --jetstream'))
     this.log(renderAccount(account))
-    this.changes.conclude(`Account ${account.name} was created`)
+    this.changes.logOutcomeLast(`Account ${account.name} was created`)
     return storedAccount(account)
   }
 }

@@ -80,7 +80,7 @@ Permissions are the defaults for users that have none of their own. With --callo
     this.log(renderAccount(changed))
     const warning = describeTighterLimits(account.claims.nats.limits, changed.claims.nats.limits)
     if (warning && !isSystem(account)) this.warn(`account ${account.name}: ${warning}`)
-    this.changes.conclude(`Account ${account.name} was updated`)
+    this.changes.logOutcomeLast(`Account ${account.name} was updated`)
     if (flags.revoke) {
       this.notice(
         `push the revocation to the servers: ${shellLine`nats auth account push ${account.name}`}`,

@@ -69,7 +69,7 @@ export default class AuthAccountPush extends ResolverCommand {
     const accounts = chosen ? [chosen] : listAccounts(operator)
     refuseCopies(operator.name)
 
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
     const audience: Target = await this.findAudience(operator)
     audience.trusted = await findTrustedKeys(await this.servers())
     if (!audience.trusted) this.inform('not checked: whether the servers trust the signing key')

@@ -32,7 +32,7 @@ export default class AuthOperatorAdd extends NatsCommand {
     const operator = await createOperator(this.reporter, name, claims, keys)
 
     this.log(renderOperator(operator))
-    this.changes.conclude(`Operator ${operator.name} was created`)
+    this.changes.logOutcomeLast(`Operator ${operator.name} was created`)
     return storedOperator(operator)
   }
 }

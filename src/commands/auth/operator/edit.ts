@@ -45,7 +45,7 @@ export default class AuthOperatorEdit extends NatsCommand {
     })
 
     this.log(renderOperator(changed))
-    this.changes.conclude(`Operator ${operator.name} was updated`)
+    this.changes.logOutcomeLast(`Operator ${operator.name} was updated`)
     if (isStrict) for (const problem of listRejected(changed)) this.inform(problem)
     if (isStrict !== undefined || system !== undefined) {
       this.notice(

@@ -39,7 +39,7 @@ export default class AuthOperatorImport extends NatsCommand {
       this.notice(`no seed was given for ${missing.join(', ')}: these keys cannot sign here`)
     }
     this.log(renderOperator(operator))
-    this.changes.conclude(`Operator ${operator.name} was imported`)
+    this.changes.logOutcomeLast(`Operator ${operator.name} was imported`)
     return storedOperator(operator)
   }
 }

@@ -37,7 +37,7 @@ export default class AuthOperatorRestore extends NatsCommand {
       )
     }
     this.log(renderOperator(operator))
-    this.changes.conclude(`Operator ${operator.name} was restored`)
+    this.changes.logOutcomeLast(`Operator ${operator.name} was restored`)
     return storedOperator(operator)
   }
 }

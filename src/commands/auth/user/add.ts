@@ -87,7 +87,7 @@ export default class AuthUserAdd extends AccountCommand {
 
     if (!isStdout(flags.credential)) {
       this.log(renderUser(user))
-      this.changes.conclude(`User ${user.name} was created`)
+      this.changes.logOutcomeLast(`User ${user.name} was created`)
     }
     return storedUser(user)
   }

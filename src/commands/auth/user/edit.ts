@@ -68,7 +68,7 @@ export default class AuthUserEdit extends NatsCommand {
 
     if (!isStdout(flags.credential)) {
       this.log(renderUser(changed))
-      this.changes.conclude(`User ${changed.name} was updated`)
+      this.changes.logOutcomeLast(`User ${changed.name} was updated`)
     }
     return storedUser(changed)
   }

@@ -27,7 +27,7 @@ export default class ConsumerClusterStepDown extends NatsCommand {
 
     const group = consumerGroup(api, stream, consumer)
     const leader = await stepDown(api, group, {preferred: flags.preferred, reporter: this.reporter})
-    this.changes.conclude(`New leader elected "${leader}"`, (text) => this.notice(text))
+    this.changes.logOutcomeLast(`New leader elected "${leader}"`, (text) => this.notice(text))
     const info = await consumerInfo(api, stream, consumer)
 
     this.log(renderConsumerInfo(info))

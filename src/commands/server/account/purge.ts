@@ -80,7 +80,7 @@ export default class ServerAccountPurge extends NatsCommand {
     if (streams.size === 0) this.log('It had no streams')
     else this.log(`Deleted ${counted(streams.size, 'stream')} of account ${account}`)
 
-    this.changes.reportDeletion(`Deleted ${data}`)
+    this.changes.logDeletionToStderr(`Deleted ${data}`)
     return result
   }
 }

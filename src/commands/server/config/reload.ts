@@ -32,7 +32,7 @@ export default class ServerConfigReload extends NatsCommand {
 
     this.log(renderConfiguration(after))
     checkJetStream(before, after)
-    this.changes.conclude(`Server ${name} has reloaded its configuration`)
+    this.changes.logOutcomeLast(`Server ${name} has reloaded its configuration`)
     return after
   }
 }

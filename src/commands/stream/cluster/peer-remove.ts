@@ -72,7 +72,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     }
 
     // A dry run ends here.
-    const announcement = await this.changes.announceLoss(plan, questionFlags)
+    const announcement = await this.changes.confirmLossIfAny(plan, questionFlags)
 
     this.notice(`Removing peer "${peer}"`)
     await explainNoReplacement(
@@ -80,7 +80,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       `no other server can take the replica; add one. Before nats-server 2.15, the replica may have been removed anyway: check with ${shellLine`nats stream info ${stream}`}`,
     )
 
-    this.changes.reportDeletion(`Requested removal of peer "${peer}"`)
+    this.changes.logDeletionToStderr(`Requested removal of peer "${peer}"`)
     return result
   }
 

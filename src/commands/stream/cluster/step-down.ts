@@ -28,7 +28,7 @@ export default class StreamClusterStepDown extends NatsCommand {
       preferred: flags.preferred,
       reporter: this.reporter,
     })
-    this.changes.conclude(`New leader elected "${leader}"`, (text) => this.notice(text))
+    this.changes.logOutcomeLast(`New leader elected "${leader}"`, (text) => this.notice(text))
     const info = await streamInfo(api, stream)
 
     this.log(renderStreamInfo(info))

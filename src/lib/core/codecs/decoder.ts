@@ -132,7 +132,7 @@ export class Decoder {
    * Decodes the body of a message for its output: replaces it with JSON, indented for text, or with
    * --json adds `decoded`. A body that cannot be decoded stays as it is.
    */
-  apply(message: Message): void {
+  decodeInPlace(message: Message): void {
     const {form} = this.options
     this.printedCount++
     try {
@@ -196,7 +196,7 @@ export class Decoder {
    * Whether a search finds something in a message or its decoded body. If that cannot be decoded,
    * it searches the body as it is.
    */
-  finds(message: Message, search: (message: Message) => boolean): boolean {
+  matchesSearch(message: Message, search: (message: Message) => boolean): boolean {
     const {result, problem} = this.testWithLazyBody(message, 'printed', (getDecoded) =>
       search({
         ...message,

@@ -79,9 +79,9 @@ export class Connections {
    */
   overruledWarning?: string
   /** Whether the connection with the settings of the command could not be opened. */
-  hasFailed = false
+  hasFailedToConnect = false
   /** Whether one of the connections has the setting --minimal-requests. */
-  isMinimal = false
+  hasMinimalRequests = false
   /**
    * Adds the connection flags of this command to a text that suggests another command.
    * `checkAndConnect` replaces this function, so nothing is added before the command connects.
@@ -166,7 +166,7 @@ export class Connections {
   connect(): Promise<NatsConnection> {
     this.mainConnection ??= this.open(this.settings())
     this.mainConnection.catch(() => {
-      this.hasFailed = true
+      this.hasFailedToConnect = true
     })
     return this.mainConnection
   }
@@ -270,7 +270,7 @@ export class Connections {
   private async checkAndConnect(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
     const {events, pool, readOnlyRefusal} = this.options
     const resolved = await settings
-    if (resolved['minimal-requests']?.value) this.isMinimal = true
+    if (resolved['minimal-requests']?.value) this.hasMinimalRequests = true
     const {describeTarget, refuseIfReadOnly} = await import('./settings/target.ts')
     if (readOnlyRefusal) refuseIfReadOnly(resolved, readOnlyRefusal)
     // The target is that of the command, even if this connection has other settings.

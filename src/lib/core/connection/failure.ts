@@ -11,7 +11,7 @@ import {ClosedByPeer, isFromServer, isLateLogin, rejectsCredentials} from '#core
 import {ProxyRefusal} from '#core/wire/http-proxy.ts'
 import {type ConnectStage, isWebSocket, type Server} from '#core/wire/server.ts'
 import {NoTlsOffered} from '#core/wire/transport.ts'
-import {contextNames, selectedContext} from './context-store/store.ts'
+import {contextNames, selectedContextName} from './context-store/store.ts'
 import {
   CHECK_LOG,
   type ConnectionFailure,
@@ -89,7 +89,7 @@ export function classifyFailure({error, stage, verifiesClients}: FailedAttempt):
 function suggestContext({settings}: FailedAttempt): string {
   if (settings.server.source.from !== 'default' || settings.context) return ''
   try {
-    const names = selectedContext() ? [] : contextNames().map(quoteForShell)
+    const names = selectedContextName() ? [] : contextNames().map(quoteForShell)
     if (names.length === 0) return ''
     if (names.length === 1) return `; to use your context: nats context select ${names[0]}`
     return `; to use one of your contexts (${shortList(names).join(', ')}): nats context select NAME`

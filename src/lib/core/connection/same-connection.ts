@@ -3,7 +3,7 @@
 import {LOGIN_FLAGS} from '#core/base/errors.ts'
 import {MASK, maskServerUrls} from '#core/base/secrets.ts'
 import {quoteForShell, shellLine} from '#core/base/text.ts'
-import {isContextNamed, selectedContext} from './context-store/store.ts'
+import {isContextNamed, selectedContextName} from './context-store/store.ts'
 import {LOCATIONS, shownLocation} from './login/location.ts'
 
 const CONNECTION_FLAGS = [
@@ -59,7 +59,7 @@ function maskValue(flag: string, value: string, given: Given): string {
 function findContextOfVariable(flags: Given): string | undefined {
   if (flags['no-context'] || !isContextNamed({})) return undefined
   const {NATS_CONTEXT: name} = process.env
-  return name === selectedContext() ? undefined : name
+  return name === selectedContextName() ? undefined : name
 }
 
 /**

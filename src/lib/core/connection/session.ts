@@ -6,7 +6,7 @@ import type {NatsConnection, ServerInfo, Status} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {counted, duration, goDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {Client, type Dial, type Dialer} from '#core/wire/client.ts'
+import {Client, type Dialer, type PlannedAttempt} from '#core/wire/client.ts'
 import type {Watcher} from '#core/wire/connection.ts'
 import {isFromServer} from '#core/wire/fault.ts'
 import {closeReason, getTransport, isConnected} from '#core/wire/internals.ts'
@@ -127,7 +127,7 @@ export class Session implements Dialer, Watcher {
     return formatUrl(this.attempts.current.server)
   }
 
-  next(): Dial {
+  next(): PlannedAttempt {
     const {settings, tls, proxy, logins} = this.prepared
     const attempt = this.attempts.next()
     const {server, givenServer} = attempt

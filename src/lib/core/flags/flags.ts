@@ -372,14 +372,17 @@ type LimitOptions = FlagFacts & {
   helpValue?: string
   aliases?: string[]
   /** The meaning of -1 in help, if that is not "no limit". `unlimited` is then not accepted. */
-  meaning?: string
+  minusOneMeans?: string
 }
 
 /** Wraps a function that creates flags which accept -1, so that their help says what it means. */
 function toLimitFlag(createFlag: ReturnType<typeof integerFlag>) {
-  return ({summary, meaning, ...options}: LimitOptions) => {
-    const flag = createFlag({...options, summary: `${summary} (-1 for ${meaning ?? 'no limit'})`})
-    return withFacts(flag, {canBeUnlimited: meaning === undefined})
+  return ({summary, minusOneMeans, ...options}: LimitOptions) => {
+    const flag = createFlag({
+      ...options,
+      summary: `${summary} (-1 for ${minusOneMeans ?? 'no limit'})`,
+    })
+    return withFacts(flag, {canBeUnlimited: minusOneMeans === undefined})
   }
 }
 
@@ -401,7 +404,7 @@ export const durationLimit = toLimitFlag(
 )
 
 /** Like `durationLimit`, but -1 stays -1, so that the command can tell it from 0. */
-export const durationOrDefault = toLimitFlag(
+export const durationLimitKeepingMinusOne = toLimitFlag(
   integerFlag(
     'DURATION',
     A_DURATION + OR_NO_LIMIT,

@@ -141,15 +141,15 @@ export function describeFailure(
 const MAX_VARIABLE_SIZE = 128 * 1024 - 64
 
 /** Returns the text, or undefined if a program could not start with it in its environment. */
-export const fitVariable = (text: string): string | undefined =>
+export const ifValidAsVariable = (text: string): string | undefined =>
   Buffer.byteLength(text) <= MAX_VARIABLE_SIZE && !text.includes('\0') ? text : undefined
 
 /** The environment variables for a message. A body that does not fit is still on stdin. */
 export function toVariables({subject, data}: Message): Variables {
   const isSmall = data.length <= MAX_VARIABLE_SIZE
   return {
-    NATS_REQUEST_SUBJECT: fitVariable(subject),
-    NATS_REQUEST_BODY: isSmall ? fitVariable(Buffer.from(data).toString()) : undefined,
+    NATS_REQUEST_SUBJECT: ifValidAsVariable(subject),
+    NATS_REQUEST_BODY: isSmall ? ifValidAsVariable(Buffer.from(data).toString()) : undefined,
   }
 }
 

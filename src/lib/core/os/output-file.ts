@@ -53,12 +53,12 @@ export type Draft = {
  */
 export function chooseDraft(target: string, mode: number): Draft {
   if (!statIfExists(target)) return {path: partialPath(target), mode}
-  const neighbour = isWrittenInPlace(target) ? join(tmpdir(), basename(target)) : target
+  const neighbour = isOnlyFileWritable(target) ? join(tmpdir(), basename(target)) : target
   return {path: partialPath(neighbour), mode: 0o600}
 }
 
 /** Whether a file can be written, but its folder cannot. */
-export const isWrittenInPlace = (target: string): boolean =>
+export const isOnlyFileWritable = (target: string): boolean =>
   !isWritable(dirname(target)) && isWritable(target)
 
 function isWritable(path: string): boolean {

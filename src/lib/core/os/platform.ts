@@ -85,7 +85,7 @@ const WINDOWS_DEVICE_NAME = /^(con|prn|aux|nul|com[\d¹²³]|lpt[\d¹²³]|conin
  * Why Windows does not allow a file name; undefined for valid names and on other systems. `a:b`
  * would be written to a hidden stream of the file `a`, `..\b` outside the folder.
  */
-export function nameFault(name: string, platform = SYSTEM): string | undefined {
+export function findFileNameProblem(name: string, platform = SYSTEM): string | undefined {
   if (platform !== 'win32') return undefined
   const [character] = /[<>:"/\\|?*\u0000-\u001f]/.exec(name) ?? []
   if (character) {
@@ -112,7 +112,9 @@ export const withSlashes = (path: string, platform = SYSTEM): string =>
  * `spawn` options for a background process that must not receive Ctrl+C. On Windows a detached
  * process would open a window and outlive this program, so it gets a hidden console instead.
  */
-export const background = (platform = SYSTEM): {detached: boolean; windowsHide: boolean} => ({
+export const backgroundSpawnOptions = (
+  platform = SYSTEM,
+): {detached: boolean; windowsHide: boolean} => ({
   detached: platform !== 'win32',
   windowsHide: true,
 })
@@ -135,7 +137,7 @@ export function shellCommand(
  * The program that unpacks archives. On Windows it is the system's tar, because that of Unix shells
  * cannot read zip files.
  */
-export const archiver = (env: Environment = process.env, platform = SYSTEM): string =>
+export const tarProgram = (env: Environment = process.env, platform = SYSTEM): string =>
   platform === 'win32' ? `${env.SystemRoot ?? 'C:\\Windows'}\\System32\\tar.exe` : 'tar'
 
 /** Returns the paths, or none on Windows, where any user could create them on the current drive. */
@@ -177,7 +179,7 @@ export const withoutDrive = (path: string, platform = SYSTEM): string =>
   platform === 'win32' ? path.replace(/^([a-z]:|\/\/[^/]+\/[^/]+)\/*/i, '') : path
 
 /** Whether a backslash escapes the next character in `nats shell`. On Windows it is part of paths. */
-export const escapes = (next: string, platform = SYSTEM): boolean =>
+export const isEscapedByBackslash = (next: string, platform = SYSTEM): boolean =>
   platform !== 'win32' || next === '"' || next === "'"
 
 /**

@@ -217,7 +217,7 @@ export class Interruption {
    * Takes back the extra time that a command has set in `grace`, also if a signal has already
    * arrived. Call this when only output is left, so that a stalled reader gets only GRACE_MS.
    */
-  limitGrace(): void {
+  dropExtraGrace(): void {
     this.grace = GRACE_MS
     const {aborted, reason} = this.graceController.signal
     if (aborted) setTimeout(this.resolveExpired, GRACE_MS, reason.exitCode).unref()
@@ -229,7 +229,7 @@ export class Interruption {
   }
 
   /** The exit code for the signal that has made the command finish or drain, if there was one. */
-  get exitCode(): number | undefined {
+  get signalCode(): number | undefined {
     return this.reason?.exitCode
   }
 

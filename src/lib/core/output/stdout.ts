@@ -30,7 +30,7 @@ export function watchOutput(): Promise<never> {
   errorTolerance = undefined
   lastLinePrinters = []
   // This only empties `textsForPrompt`.
-  takeUnseen()
+  takeTextsForPrompt()
   failCommand = watched.fail
   return watched.failed
 }
@@ -187,7 +187,7 @@ export function keepForPrompt(text: Text): void {
 }
 
 /** Returns the texts of `keepForPrompt`, and forgets them. */
-export function takeUnseen(): Text[] {
+export function takeTextsForPrompt(): Text[] {
   textsForPromptLength = 0
   return textsForPrompt.splice(0)
 }

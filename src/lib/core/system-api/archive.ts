@@ -167,7 +167,7 @@ export class Archive implements Servers {
     const missingFaults = await this.listMissingFaults(question, found)
     return {
       faults: [...found.faults, ...missingFaults],
-      active: found.usableNames.size + missingFaults.length,
+      serverCount: found.usableNames.size + missingFaults.length,
     }
   }
 

@@ -137,7 +137,7 @@ export class LiveServers implements Servers {
       if (isFault(answer)) faults.push(answer)
       else read(answer)
     }
-    return {faults, active: 1}
+    return {faults, serverCount: 1}
   }
 }
 
@@ -431,14 +431,14 @@ class Broadcast {
     const {expect = Infinity, select = {}} = this.question
     const {serverCount, faults} = this
     if (!this.pages.hasAnyPage) throw this.createNoResponseError(select)
-    if (this.pages.completeCount >= expect) return {faults, active: serverCount}
+    if (this.pages.completeCount >= expect) return {faults, serverCount: serverCount}
 
     const unfinished = this.listUnfinishedFaults(select)
     const selectsAll = !Object.values(select).some(Boolean)
     const unknown = selectsAll
       ? this.listUnknownFaults()
       : this.listFaultsUpToExpected(unfinished.length)
-    return {faults: [...faults, ...unfinished, ...unknown], active: serverCount}
+    return {faults: [...faults, ...unfinished, ...unknown], serverCount: serverCount}
   }
 
   /** A fault for each server that the others count, but that has sent nothing at all. */

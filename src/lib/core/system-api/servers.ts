@@ -83,7 +83,7 @@ export type RequestOutcome = {
   /** One for each server that failed or did not respond. `requireAllServers` reports them. */
   faults: AnswerFault[]
   /** The number of servers that run or are expected to, selected or not; 0 if unknown. */
-  active: number
+  serverCount: number
   /**
    * Only for monitoring ports: other servers of the system, for which no address answered. They may
    * be healthy or down.
@@ -235,7 +235,7 @@ export function noSuchServer(
  * @throws UsageError that lists the servers if there are several
  */
 export async function findOnlyServerName(servers: Servers): Promise<string> {
-  const {answers, active: serverCount} = await collectAnswers(servers, {kind: 'STATSZ'})
+  const {answers, serverCount} = await collectAnswers(servers, {kind: 'STATSZ'})
   const names = answers.map(({server}) => server.name || server.id).toSorted()
   const [only] = names
   if (only !== undefined && names.length === 1 && serverCount <= 1) return only

@@ -19,7 +19,7 @@ import {type ConnectStage, formatAddress, type Route, type StageResult} from './
 import {Transport, type TransportOwner} from './transport.ts'
 
 /** One attempt to connect. Times are in milliseconds. */
-export type Dial = {
+export type PlannedAttempt = {
   route: Route
   authenticate(nonce?: string): Auth
   /** The time to wait before the attempt. */
@@ -33,7 +33,7 @@ export type Dial = {
 /** Chooses the attempts of a client, and gets their outcomes. */
 export type Dialer = {
   /** @throws the error that ends the attempts */
-  next(): Dial
+  next(): PlannedAttempt
   /** The server of the attempt has sent its INFO. */
   informed(info: ServerInfo): void
   failed(error: Error, transport: Transport): Promise<void>
@@ -59,7 +59,7 @@ export class Client implements TransportOwner, ConnectionOwner {
   fatalError: Error | undefined
   private readonly dialer: Dialer
   /** The current or last attempt. `chooseServer` sets it. */
-  private currentAttempt!: Dial
+  private currentAttempt!: PlannedAttempt
   /** The transport of the attempt that began last. `attachTransport` sets it. */
   private transport!: Transport
   /** `runAttempt` starts this timeout, and the first response of the server cancels it. */

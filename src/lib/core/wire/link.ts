@@ -128,7 +128,7 @@ export class Link {
   }
 
   /** Bytes that may still be on their way to the server. */
-  get unconfirmed(): number {
+  get unconfirmedBytes(): number {
     return this.sentBytes - this.confirmedBytes
   }
 
@@ -230,7 +230,7 @@ export class Link {
    * @returns undefined if too little data is on its way to matter
    */
   findConfirmingPing(): Ping | undefined {
-    if (this.unconfirmed < SMALL_BYTES) return undefined
+    if (this.unconfirmedBytes < SMALL_BYTES) return undefined
     return this.bytesWithoutPing < SMALL_BYTES ? this.unansweredPings.at(-1) : this.nextPing
   }
 

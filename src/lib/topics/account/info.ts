@@ -100,11 +100,11 @@ export function accountWarnings(info: AccountInfo): string[] {
 type Identity = Awaited<ReturnType<typeof identify>>
 
 /** Requests the user of the connection. Servers before 2.10 do not report user and account. */
-export async function identify(nc: NatsConnection, isMinimal: boolean) {
+export async function identify(nc: NatsConnection, hasMinimalRequests: boolean) {
   const {user, account, account_name: name, expires, permissions} = await userInfo(nc)
   const subject = `$SYS.REQ.SERVER.${getServerInfo(nc).server_id}.STATSZ`
   // Without the account, the permissions are not known either.
-  const mayAsk = account ? mayPublish(permissions?.publish ?? {}, subject) : !isMinimal
+  const mayAsk = account ? mayPublish(permissions?.publish ?? {}, subject) : !hasMinimalRequests
   const isSystem = mayAsk ? await isSystemUser(Promise.resolve(nc), 1000, subject) : undefined
 
   const started = performance.now()

@@ -301,7 +301,7 @@ export class MessageView implements View {
 
     let found: Integer | undefined
     const message: Receiver['message'] = (frame, delivered) => {
-      if (this.decoder.finds(toStreamMessage(frame, delivered).message, matches)) {
+      if (this.decoder.matchesSearch(toStreamMessage(frame, delivered).message, matches)) {
         found = delivered.sequence
       }
       return found !== undefined

@@ -2,7 +2,7 @@ import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   describeDown,
   isOneFailureAway,
-  listOfflinePeers,
+  listDownPeers,
 } from '#core/jetstream/cluster/cluster-info.ts'
 import type {Problem} from '#core/output/layout/findings.ts'
 import {Census} from '#core/system-api/census.ts'
@@ -41,7 +41,7 @@ export class OutageSummary {
   /** @param stream undefined if it was deleted */
   readonly record = (name: string, stream: SeenStream = {}): void => {
     const {info, isOffline} = stream
-    if (isOffline || (info && listOfflinePeers(info.cluster).length > 0)) {
+    if (isOffline || (info && listDownPeers(info.cluster).length > 0)) {
       this.streams.set(name, {info, isOffline, at: performance.now()})
     } else {
       this.streams.delete(name)
@@ -55,7 +55,7 @@ export class OutageSummary {
     const streams = [...this.streams]
       .filter(([, {at}]) => performance.now() - at < RECENT_MS)
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    const peers = streams.flatMap(([, {info}]) => listOfflinePeers(info?.cluster))
+    const peers = streams.flatMap(([, {info}]) => listDownPeers(info?.cluster))
     const down = [...new Set([...this.down, ...peers.map(({name}) => name)])].sort()
     const offline = streams.filter(([, {info}]) => !info?.cluster?.leader).map(([name]) => name)
     const atRisk = streams

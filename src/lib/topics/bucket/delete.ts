@@ -55,6 +55,6 @@ export async function deleteBucket(
     : removeStream(api, stream, shown, announcement)
   const removed = await withBucketNotFound(kind, bucket, removal)
 
-  changes.reportDeletion(`Deleted bucket ${bucket}${describeStreamContent(removed)}`)
+  changes.logDeletionToStderr(`Deleted bucket ${bucket}${describeStreamContent(removed)}`)
   return {...result, messages: removed?.state.messages}
 }

@@ -4,7 +4,7 @@ import {type Context, contextKeys} from '#core/connection/context-store/context.
 import {
   displayPath,
   type SavedContext,
-  selectedContext,
+  selectedContextName,
 } from '#core/connection/context-store/store.ts'
 import {shownLocation} from '#core/connection/login/location.ts'
 import {
@@ -98,7 +98,7 @@ export function maskedContext(
     name,
     ...masked,
     path,
-    selected: selectedContext() === name,
+    selected: selectedContextName() === name,
     ...(connection && {connection}),
   }
 }

@@ -19,14 +19,14 @@ export async function listen(
   sources: Source[],
   writer: EventWriter,
   interrupt: AbortSignal,
-  {reporter, isMinimal}: {reporter: Reporter; isMinimal: boolean},
+  {reporter, hasMinimalRequests}: {reporter: Reporter; hasMinimalRequests: boolean},
 ): Promise<void> {
   let refused = 0
   const subjects = sources.map(([, subject]) => subject)
   const hooks = {
     ready() {
       for (const [what, subject] of sources) reporter.notice(`Listening for ${what} on ${subject}`)
-      if (!isMinimal && subjects.every((subject) => subject.startsWith('$SYS.'))) {
+      if (!hasMinimalRequests && subjects.every((subject) => subject.startsWith('$SYS.'))) {
         void warnOutsiders(nc, reporter)
       }
     },

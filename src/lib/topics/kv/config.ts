@@ -41,12 +41,12 @@ const historyFlag = numberFlag('REVISIONS', `a number from 1 to ${MAX_HISTORY}`,
 })
 
 // BUCKET_FIELDS says which field of the stream a flag sets. For a new flag, add its field there,
-// and list it in `kvGroups`.
+// and list it in `kvHelpGroups`.
 const kvFlags = {
   history: historyFlag({summary: `Number of revisions to keep per key, at most ${MAX_HISTORY}`}),
   'marker-ttl': durationLimit({
     summary: 'Allow a TTL per key, and keep the markers of expired keys for this time',
-    meaning: 'no markers',
+    minusOneMeans: 'no markers',
   }),
   // In the API, -1 means no limit.
   'max-value-size': sizeLimit(-1)({summary: 'Maximum size of a value'}),
@@ -235,7 +235,7 @@ function originRows(
 }
 
 /** The headings in the help of `kv add` and `edit`. */
-export const kvGroups = {
+export const kvHelpGroups = {
   Limits: ['history', 'ttl', 'marker-ttl', 'max-bucket-size', 'max-value-size'],
   'Storage and placement': ['storage', 'compress', 'replicas', 'tags', 'cluster'],
   'Mirrors and sources': ['mirror', 'mirror-domain', 'no-mirror', 'source'],

@@ -127,7 +127,7 @@ export class BucketImport {
           this.noteRefused(entry, error)
         }
       },
-      onBatchEnd: () => this.pendingChanged.wake(),
+      afterAnswers: () => this.pendingChanged.wake(),
     })
   }
 

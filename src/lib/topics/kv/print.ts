@@ -15,7 +15,7 @@ export function decodeEntry(entry: Entry, decoder: Decoder | undefined): Decoded
 
   const message = toMessage(entry)
   // This changes the message.
-  decoder.apply(message)
+  decoder.decodeInPlace(message)
   return {
     ...entry,
     value: message.data as Buffer,

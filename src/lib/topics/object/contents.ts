@@ -21,9 +21,9 @@ import type {Delivered, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {removeChunks} from './chunks.ts'
 import {
-  brokenMetadata,
   chunkSubject,
-  metaSubjects,
+  createBrokenMetadataError,
+  metaSubjectFilter,
   readMeta,
   type StoredMeta,
   type StoredMetaOrBroken,
@@ -55,7 +55,7 @@ export async function readContents(
     newestBySubject.set(stored.subject, stored)
   }
 
-  const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
+  const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjectFilter(bucket)]}
   const isKnown = (subject: string) => newestBySubject.has(subject)
   await withBucketNotFound(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {reporter}))
   const all = [...newestBySubject.values()]
@@ -73,7 +73,7 @@ export async function readContents(
  * flag is stored in `Permissions`, so a new instance turns it off.
  */
 export const withoutMinimalRequests = (api: JetStreamApi): JetStreamApi =>
-  api.isMinimal ? api.with({permissions: new Permissions()}) : api
+  api.hasMinimalRequests ? api.with({permissions: new Permissions()}) : api
 
 function parseMetaMessage(
   bucket: string,
@@ -97,7 +97,7 @@ export const isReadable = (stored: StoredMetaOrBroken): stored is StoredMeta =>
  */
 export function throwIfBrokenMetadata(bucket: string, {broken}: Contents, result?: unknown): void {
   const [first, ...others] = broken
-  if (first) throw brokenMetadata(bucket, [first, ...others], result)
+  if (first) throw createBrokenMetadataError(bucket, [first, ...others], result)
 }
 
 /**
@@ -237,7 +237,7 @@ export async function watchObjects(
   )
   const slice: Slice = {
     stream,
-    subjects: [metaSubjects(bucket)],
+    subjects: [metaSubjectFilter(bucket)],
     start: {lastPerSubject: true},
     state,
   }

@@ -4,11 +4,11 @@ import {quote, shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {
-  brokenMetadata,
+  createBrokenMetadataError,
   decodeName,
   findStored,
   isNameInUse,
-  metaSubjects,
+  metaSubjectFilter,
   nameOfFile,
   type StoredMeta,
 } from './meta.ts'
@@ -52,7 +52,7 @@ export async function findMeta(
       () => api.optional((api) => suggestObject(api, bucket, name)),
     )
   }
-  if (!stored.meta) throw brokenMetadata(bucket, [stored])
+  if (!stored.meta) throw createBrokenMetadataError(bucket, [stored])
   return {...stored, meta: stored.meta}
 }
 
@@ -60,7 +60,7 @@ export async function findMeta(
 async function suggestObject(api: JetStreamApi, bucket: string, name: string) {
   const {listFewSubjects} = await import('#core/jetstream/hints/names.ts')
   const info = await bucketInfo(api, OBJECT, bucket)
-  const subjects = await listFewSubjects(api, info, metaSubjects(bucket))
+  const subjects = await listFewSubjects(api, info, metaSubjectFilter(bucket))
   const near = findSimilarIgnoringCase(nameOfFile(name), subjects.map(decodeName))
   return near && near !== name ? `did you mean ${quote(near)}?` : undefined
 }

@@ -11,12 +11,12 @@ import {parseTime} from '#core/base/units.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {statIfExists} from '#core/os/files.ts'
 import {chooseDraft, replaceWithDraft} from '#core/os/output-file.ts'
-import {findNullDevice, nameFault} from '#core/os/platform.ts'
+import {findFileNameProblem, findNullDevice} from '#core/os/platform.ts'
 import {bytes} from '#core/output/human.ts'
 import {OutputClosed} from '#core/output/stdout.ts'
 import {getCheckedChunkSubject} from './chunks.ts'
 import {findObject} from './find.ts'
-import {MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {MTIME_METADATA_KEY, type ObjectMeta, type StoredMeta} from './meta.ts'
 import {PartFile} from './part.ts'
 import {
   type ChunkSink,
@@ -55,7 +55,7 @@ export type DownloadTarget = {path: string; stats: Stats | undefined}
 export function findTarget(name: string, output: string | undefined): DownloadTarget {
   const fileName = output ?? posix.basename(name)
   if (output === undefined) {
-    const fault = nameFault(fileName)
+    const fault = findFileNameProblem(fileName)
     if (['', '.', '..', '/'].includes(fileName) || fileName.includes('\0') || fault) {
       throw new UsageError(
         `${quote(fileName)} is not a valid file name${fault ? `: it ${fault}` : ''}`,
@@ -230,7 +230,7 @@ async function resumePart(
 
 /** Sets the modification time of the uploaded file, if it is known. */
 async function restoreTime(path: string, {metadata}: ObjectMeta): Promise<void> {
-  const text = metadata?.[MODIFIED] ?? ''
+  const text = metadata?.[MTIME_METADATA_KEY] ?? ''
   const time = parseTime(text)
   if (!time) return
   // A Date only has milliseconds, so the fraction of the second is taken from the text.

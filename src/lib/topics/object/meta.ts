@@ -36,7 +36,7 @@ export type ObjectMeta = Json & {
 }
 
 /** Metadata key with the modification time of the uploaded file (RFC 3339). */
-export const MODIFIED = '_nats.mtime'
+export const MTIME_METADATA_KEY = '_nats.mtime'
 
 /**
  * Metadata with the subject, sequence (`revision`) and time (RFC 3339) of its message. The subject
@@ -68,7 +68,7 @@ export const metaSubject = (
   encoding: 'utf8' | 'latin1' = 'utf8',
 ): string => `$O.${bucket}.M.${toBase64Url(Buffer.from(name, encoding))}`
 
-export const metaSubjects = (bucket: string): string => `$O.${bucket}.M.>`
+export const metaSubjectFilter = (bucket: string): string => `$O.${bucket}.M.>`
 
 /** To read or purge the chunks that stored metadata names, use `getCheckedChunkSubject`. */
 export const chunkSubject = (bucket: string, nuid: string): string => `$O.${bucket}.C.${nuid}`
@@ -238,7 +238,7 @@ export const decodeName = (subject: string) =>
  *
  * @param result the readable part
  */
-export function brokenMetadata(
+export function createBrokenMetadataError(
   bucket: string,
   broken: [StoredMetaOrBroken, ...StoredMetaOrBroken[]],
   result?: unknown,

@@ -18,7 +18,7 @@ import {
 import {commit, UnknownCommitError} from './commit.ts'
 import {
   chunkSubject,
-  MODIFIED,
+  MTIME_METADATA_KEY,
   type ObjectMeta,
   type StoredMeta,
   type StoredMetaOrBroken,
@@ -231,7 +231,7 @@ function buildMeta(
   modified?: string,
 ): ObjectMeta {
   const {bucket, name, description, headers, chunkSize} = object
-  const metadata = {...(modified ? {[MODIFIED]: modified} : {}), ...object.metadata}
+  const metadata = {...(modified ? {[MTIME_METADATA_KEY]: modified} : {}), ...object.metadata}
   return {
     name,
     description: description || undefined,

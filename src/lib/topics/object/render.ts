@@ -9,7 +9,7 @@ import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {Orphan} from './contents.ts'
 import {readDigest} from './digest.ts'
-import {MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {MTIME_METADATA_KEY, type ObjectMeta, type StoredMeta} from './meta.ts'
 
 export function renderObject({meta, time}: Pick<StoredMeta, 'meta' | 'time'>): string {
   const {bucket, name, description, headers = {}, metadata = {}, options} = meta
@@ -27,7 +27,10 @@ export function renderObject({meta, time}: Pick<StoredMeta, 'meta' | 'time'>): s
         Object.entries(headers).flatMap(([name, values]) => values.map((value) => [name, value])),
       ),
     ],
-    ['Metadata', formatPairs(Object.entries(metadata).filter(([key]) => key !== MODIFIED))],
+    [
+      'Metadata',
+      formatPairs(Object.entries(metadata).filter(([key]) => key !== MTIME_METADATA_KEY)),
+    ],
   ] satisfies Parameters<typeof renderRecord>[1][number]['rows']
   return renderRecord(`Object information for ${bucket} > ${name}`, [{rows}])
 }

@@ -81,7 +81,7 @@ export class ChunkSender {
       maxLocalBytes: MAX_LOCAL_BYTES,
       onStored: (chunk, ack) => this.onStored(chunk, ack!.seq),
       onRefused: (_, error) => this.onRefused(error),
-      onBatchEnd: () => progress(Math.min(this.bytesRead, this.order.stored * chunkSize)),
+      afterAnswers: () => progress(Math.min(this.bytesRead, this.order.stored * chunkSize)),
     })
   }
 

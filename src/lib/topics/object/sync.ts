@@ -13,13 +13,19 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {isMissing, makeFolder} from '#core/os/files.ts'
 import {isPartial} from '#core/os/partial-file.ts'
-import {fileKey, nameFault} from '#core/os/platform.ts'
+import {fileKey, findFileNameProblem} from '#core/os/platform.ts'
 import {bytes} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {readDigest} from './digest.ts'
 import type {IsExcluded} from './exclude.ts'
 import {findObject} from './find.ts'
-import {checkObjectName, findStored, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {
+  checkObjectName,
+  findStored,
+  MTIME_METADATA_KEY,
+  type ObjectMeta,
+  type StoredMeta,
+} from './meta.ts'
 
 type LocalFile = {
   path: string
@@ -89,7 +95,7 @@ function locateInFolder(folder: string, name: string): {path: string; stats: Sta
   if (name.includes('\0')) throw refuse('it contains a NUL character')
 
   // Windows does not allow some names.
-  const fault = parts.map((part) => nameFault(part)).find(Boolean)
+  const fault = parts.map((part) => findFileNameProblem(part)).find(Boolean)
   if (fault) throw refuse(`a part of it ${fault}`)
 
   let path = folder
@@ -305,7 +311,7 @@ async function performAction(
     try {
       const old: Partial<ObjectMeta> = before && !before.meta.deleted ? before.meta : {}
       // The modification time is that of the new file.
-      const {[MODIFIED]: _, ...metadata} = old.metadata ?? {}
+      const {[MTIME_METADATA_KEY]: _, ...metadata} = old.metadata ?? {}
       const object = {
         bucket,
         name: checkObjectName(name),

@@ -141,7 +141,9 @@ export class ScheduleGuard {
     const {stream = ''} = conflict
     const last = await this.tryToRead(stream, seq)
     if (last === 'unreadable') {
-      const whoDoesNot = this.api.isMinimal ? '--minimal-requests does not' : 'this user cannot'
+      const whoDoesNot = this.api.hasMinimalRequests
+        ? '--minimal-requests does not'
+        : 'this user cannot'
       this.warnOnce(
         'denied',
         `the schedule replaces all messages on "${subject}", and ${whoDoesNot} check whether there are any`,

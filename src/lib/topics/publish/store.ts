@@ -150,7 +150,7 @@ class StoreRun {
         else this.onRefused(item, error)
       },
       // Called after the answers that arrived together. It has nothing to do with atomic batches.
-      onBatchEnd: () => this.printLines(),
+      afterAnswers: () => this.printLines(),
     })
   }
 

@@ -227,7 +227,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         const isTranslated = await this.translateBody(reply, translation)
         if (!isTranslated) outcome.failedTranslations++
       }
-      decoder?.apply(reply.message)
+      decoder?.decodeInPlace(reply.message)
       this.showReply(reply, requests, printsExactBytes)
       if (options.findFault) firstFault ??= options.findFault(reply.message)
       else if (raw) this.warnOfServiceError(reply)

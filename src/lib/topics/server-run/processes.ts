@@ -4,7 +4,7 @@ import {rmSync} from 'node:fs'
 import type {Socket} from 'node:net'
 import {text} from 'node:stream/consumers'
 import {CliError} from '#core/base/errors.ts'
-import {background, isWindows} from '#core/os/platform.ts'
+import {backgroundSpawnOptions, isWindows} from '#core/os/platform.ts'
 
 // Waits for the end of the pipe, then kills the process group $1 and removes the folder $2, if
 // given.
@@ -16,7 +16,7 @@ const SCRIPT =
  * the end of a pipe that only this program holds open. On Windows, the folder remains if this
  * program is killed.
  *
- * @param child a process started with the options of `background`
+ * @param child a process started with the options of `backgroundSpawnOptions`
  * @returns a function that ends the guard, without changing the process and the folder
  */
 export function guard({child, folder}: {child?: ChildProcess; folder?: string}): {release(): void} {
@@ -62,7 +62,7 @@ export function guard({child, folder}: {child?: ChildProcess; folder?: string}):
 export async function runTool(command: string, args: string[], cwd?: string): Promise<string> {
   const child = spawn(command, args, {
     stdio: ['ignore', 'pipe', 'pipe'],
-    ...background(),
+    ...backgroundSpawnOptions(),
     cwd,
     env: {...process.env, LC_ALL: 'C', DEBIAN_FRONTEND: 'noninteractive'},
   })

@@ -11,7 +11,7 @@ import {setDeadline} from '#core/base/timer.ts'
 import {followUrl, sendHttpRequest} from '#core/connection/download.ts'
 import {isUnknownAuthority} from '#core/connection/tls/invalid-certificate.ts'
 import type {OpenTls} from '#core/connection/tls/tls.ts'
-import {archiver, SYSTEM} from '#core/os/platform.ts'
+import {SYSTEM, tarProgram} from '#core/os/platform.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {BINARY} from './find.ts'
 import {runTool} from './processes.ts'
@@ -99,7 +99,7 @@ export async function fetchRelease(
     )
   }
 
-  await runTool(archiver(), ['-xf', archive, '-C', folder, `${name}/${BINARY}`])
+  await runTool(tarProgram(), ['-xf', archive, '-C', folder, `${name}/${BINARY}`])
   return join(folder, name, BINARY)
 }
 

@@ -6,7 +6,7 @@ import {join} from 'node:path'
 import {CliError, isOutOfFiles} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {poll} from '#core/base/retry.ts'
-import {background} from '#core/os/platform.ts'
+import {backgroundSpawnOptions} from '#core/os/platform.ts'
 import {renderText} from './config-file.ts'
 import {renderInclude, type StoreSetting} from './configured-store.ts'
 import {guard} from './processes.ts'
@@ -117,7 +117,7 @@ async function startProcess(options: ServerOptions, folder: string): Promise<Loc
   const child = spawn(options.binary, serverArguments({...options, config}, folder), {
     stdio: ['ignore', 'pipe', 'pipe'],
     // Ctrl+C must not reach the server, which stops after its clients.
-    ...background(),
+    ...backgroundSpawnOptions(),
     // The default folder for JetStream data is in TMPDIR, where servers would share it.
     env: {...process.env, TMPDIR: folder, TMP: folder, QUOTED_TMPDIR: renderText(folder)},
   })

@@ -216,6 +216,6 @@ const recordedServers: Servers = {
     const missing = Array<AnswerFault>(Math.max(0, expect - active)).fill({
       problem: 'it did not answer',
     })
-    return {faults: [...faults, ...missing], active}
+    return {faults: [...faults, ...missing], serverCount: active}
   },
 }

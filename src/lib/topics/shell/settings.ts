@@ -7,7 +7,7 @@ import {
   contextInUse,
   findContext,
   type SavedContext,
-  selectedContext,
+  selectedContextName,
   variablesToKeepContext,
 } from '#core/connection/context-store/store.ts'
 import {namesPipe} from '#core/connection/login/embed.ts'
@@ -66,7 +66,7 @@ export class ShellSettings {
 
   private readState() {
     const {path} = this.context ?? {}
-    return {selected: selectedContext(), text: path ? readTextIfExists(path) : undefined}
+    return {selected: selectedContextName(), text: path ? readTextIfExists(path) : undefined}
   }
 
   /** Describes changes of contexts since the last call. They do not apply to this shell. */

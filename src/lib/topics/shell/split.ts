@@ -1,6 +1,6 @@
 // Splits a line into commands and their words, which keep their quotes.
 import {UsageError} from '#core/base/errors.ts'
-import {escapes, SYSTEM} from '#core/os/platform.ts'
+import {isEscapedByBackslash, SYSTEM} from '#core/os/platform.ts'
 
 export type Separator = ';' | '&&' | '||'
 
@@ -186,7 +186,8 @@ class Splitter {
     for (;;) {
       if (this.take(PLAIN) || this.take(WILDCARD)) continue
       if (!/['"\\]/.test(this.peek())) return this.text.slice(from, this.at)
-      const isText = this.peek() === '\\' && !escapes(this.text.charAt(this.at + 1), this.platform)
+      const isText =
+        this.peek() === '\\' && !isEscapedByBackslash(this.text.charAt(this.at + 1), this.platform)
       this.at = isText ? this.at + 1 : quoteEnd(this.text, this.at, this.platform)
     }
   }
@@ -216,7 +217,7 @@ function quoteEnd(text: string, from: number, platform: NodeJS.Platform): number
     if (quote === "'") at = text.indexOf(quote, at)
     if (at < 0) break
     if (text[at] === quote) return at + 1
-    if (text[at] === '\\' && escapes(text.charAt(at + 1), platform)) at++
+    if (text[at] === '\\' && isEscapedByBackslash(text.charAt(at + 1), platform)) at++
   }
 
   // The error does not quote the text, which may be a secret.

@@ -1,7 +1,7 @@
 // Removes the quotes of a word, and replaces its variables.
 import {UsageError} from '#core/base/errors.ts'
 import {quoteForShell} from '#core/base/text.ts'
-import {escapes, SYSTEM} from '#core/os/platform.ts'
+import {isEscapedByBackslash, SYSTEM} from '#core/os/platform.ts'
 
 /** A part of a word: text, or a variable that is not replaced yet. */
 type Piece = string | {variable: string}
@@ -59,7 +59,7 @@ export function unquote(written: string, platform = SYSTEM): Word {
       at = end
     } else if (
       character === '\\' &&
-      escapes(next, platform) &&
+      isEscapedByBackslash(next, platform) &&
       (!isQuoted || /["\\$`\n]/.test(next))
     ) {
       if (next !== '\n') add(next)

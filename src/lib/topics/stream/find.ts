@@ -44,7 +44,7 @@ export const findFlags = {
   created: durationFlag({summary: 'Only streams created at least this long ago'}),
   consumers: numberLimit(-1)({
     helpValue: 'THRESHOLD',
-    meaning: 'any number',
+    minusOneMeans: 'any number',
     summary: 'Only streams with at most this many consumers (inverted: at least)',
   }),
   subject: textFlag('SUBJECT', 'Only streams that store this subject'),

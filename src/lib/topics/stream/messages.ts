@@ -99,7 +99,7 @@ export class MessageWriter {
   write(streamMessage: StreamMessage & {stream?: string}, extraJson = ''): void {
     const {message, sequence, time} = streamMessage
     const {form, format, decoder} = this.printing
-    decoder?.apply(message)
+    decoder?.decodeInPlace(message)
 
     if (format) {
       this.output.write(format.render({stream: this.stream, ...streamMessage}))

@@ -13,7 +13,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {BackupWriter} from '#topics/backup/archive/writer.ts'
-import type {Details, MessageSink} from './writers.ts'
+import type {MessageDetails, MessageSink} from './writers.ts'
 
 /** The name of the stream in a backup of Core NATS messages. */
 const CORE_STREAM_NAME = 'CAPTURE'
@@ -77,7 +77,7 @@ export class BackupSink implements MessageSink {
     this.config = {...config, name: stream, retention: 'limits', storage: 'file'}
   }
 
-  message(frame: Frame, {number, from}: Details): void {
+  message(frame: Frame, {number, from}: MessageDetails): void {
     if (this.isClosed) return
 
     const sequence = from?.delivered.sequence ?? number
@@ -159,7 +159,7 @@ export class BackupSink implements MessageSink {
     if (!this.shouldAcknowledge) return
     const replies = [...this.ackSubjectsBySequence.values()]
     // The other fields describe output on stdout. A backup has none, so this sends at once.
-    acknowledger?.sendWhenRead({replies, taken: undefined, end: 0, pending: 0})
+    acknowledger?.sendWhenRead({replies, written: undefined, outputEnd: 0, pending: 0})
   }
 
   private discardBackup(): void {

@@ -29,7 +29,7 @@ export class DecodingWriter extends Writer {
   }
 
   write(received: Received): void {
-    this.decoder.apply(received.message)
+    this.decoder.decodeInPlace(received.message)
     this.writer.write(received)
   }
 

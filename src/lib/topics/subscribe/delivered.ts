@@ -113,7 +113,7 @@ class Printer implements Receiver {
     // Those of a push consumer are not acknowledged if the reader of stdout exits and leaves them.
     this.acknowledger =
       acknowledge &&
-      new Acknowledger(connection, {kind: acknowledge, isRequested: !isPush(info.config)})
+      new Acknowledger(connection, {kind: acknowledge, acksOnceWritten: !isPush(info.config)})
     this.acknowledger?.prepare(output)
     this.origin = {stream: info.stream_name, consumer: info.name}
     this.output = output
@@ -143,8 +143,8 @@ class Printer implements Receiver {
       : printed
     acknowledger?.sendWhenRead({
       replies: ackSubjects,
-      taken: readyToAcknowledge,
-      end: output.position,
+      written: readyToAcknowledge,
+      outputEnd: output.position,
       pending: pendingInConsumer,
     })
     this.busy = readyToAcknowledge

@@ -192,8 +192,8 @@ async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: Subscr
   const isSaved = savesToFiles(flags)
   return new Acknowledger(api.connection, {
     kind: '+ACK',
-    isRequested,
-    isSaved,
+    acksOnceWritten: isRequested,
+    writesToFiles: isSaved,
     needsNoAck,
   })
 }

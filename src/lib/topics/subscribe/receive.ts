@@ -18,7 +18,7 @@ export async function receiveFromSubjects(
     subjects: subjects.length > 0 ? subjects : [await newInbox(prefix)],
     queue: flags.queue,
     ...limits,
-    replies: flags['match-replies'] ? `${prefix}.>` : undefined,
+    replySubject: flags['match-replies'] ? `${prefix}.>` : undefined,
   }
 
   const ready = () => flags.raw || writesFiles(flags) || describe(plan, flags, reporter)
@@ -45,11 +45,11 @@ export async function receiveFromStream(
 }
 
 function describe(
-  {subjects, replies, ignore}: ReceptionOptions,
+  {subjects, replySubject, ignore}: ReceptionOptions,
   {ack}: SubscribeFlags,
   reporter: Reporter,
 ): void {
-  if (replies) reporter.notice(`Matching replies with inbox prefix ${replies}`)
+  if (replySubject) reporter.notice(`Matching replies with inbox prefix ${replySubject}`)
   reporter.notice(
     `Subscribing on ${subjects.join(', ')}${ack ? ' with acknowledgement of JetStream messages' : ''}`,
   )

@@ -27,7 +27,7 @@ export type ReceptionOptions = LimitOptions & {
   subjects: string[]
   queue?: string
   /** For --match-replies: the subject of the replies to the received requests, `_INBOX.>`. */
-  replies?: string
+  replySubject?: string
 }
 
 export type Numbered = {
@@ -135,7 +135,7 @@ export class Reception implements Listener {
   }
 
   private subscribe(nc: NatsConnection): Subscription[] {
-    const {subjects, queue, count, replies, ignore, isWanted} = this.options
+    const {subjects, queue, count, replySubject, ignore, isWanted} = this.options
     const countsEveryMessage = ignore.length === 0 && !isWanted
     // With a limit at the server, surplus messages go to other members of the queue group.
     const max = count > 0 && countsEveryMessage ? count : undefined
@@ -145,8 +145,8 @@ export class Reception implements Listener {
       return subscription
     })
 
-    if (replies) {
-      const subscription = tapSubscription(nc, replies, this)
+    if (replySubject) {
+      const subscription = tapSubscription(nc, replySubject, this)
       subscriptions.push(subscription)
       this.replySubscriptionId = subscription.getID()
     }

@@ -3,7 +3,13 @@ import {Translation} from '#core/message/program.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Frame} from '#core/wire/scanner.ts'
-import {type Details, type MessageSink, type Received, toReceived, type Writer} from './writers.ts'
+import {
+  type MessageDetails,
+  type MessageSink,
+  type Received,
+  toReceived,
+  type Writer,
+} from './writers.ts'
 
 /** Receiving pauses when this many bytes wait for the program. */
 const MAX_QUEUED_BYTES = 4 * 1024 * 1024
@@ -39,7 +45,7 @@ export class TranslatingSink implements MessageSink {
     this.interrupt = interrupt
   }
 
-  message(frame: Frame, details: Details): void {
+  message(frame: Frame, details: MessageDetails): void {
     const received = toReceived(frame, details)
     const {message} = received
     // The bytes of a frame are valid only during this call.

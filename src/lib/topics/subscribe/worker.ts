@@ -18,7 +18,7 @@ import {
 } from '#core/jetstream/consume/replies.ts'
 import {describeDraining} from '#core/message/drain.ts'
 import type {Message} from '#core/message/headers.ts'
-import {describeFailure, fitVariable, toVariables} from '#core/message/program.ts'
+import {describeFailure, ifValidAsVariable, toVariables} from '#core/message/program.ts'
 import {headerLines} from '#core/message/record.ts'
 import {waitForOutput} from '#core/os/pipe-queue.ts'
 import {Interrupted, type Interruption} from '#core/os/signals.ts'
@@ -29,7 +29,7 @@ import type {Frame} from '#core/wire/scanner.ts'
 import {type ChildExit, runChild} from './child.ts'
 import {type MessageCommand, TERMINATE_CODE} from './command-flags.ts'
 import {ProgramOutput} from './program-output.ts'
-import {type Details, frameToMessage, type MessageSink} from './writers.ts'
+import {frameToMessage, type MessageDetails, type MessageSink} from './writers.ts'
 
 type WorkerOptions = MessageCommand & {
   /** The connection settings, for the program. A reconnect can renew their secrets. */
@@ -93,7 +93,7 @@ export class Worker implements MessageSink {
     this.drain?.addEventListener('abort', () => reporter.inform('Draining...'))
   }
 
-  message(frame: Frame, {from}: Details): void {
+  message(frame: Frame, {from}: MessageDetails): void {
     if (from) this.addJob(frame, from.delivered)
   }
 
@@ -202,7 +202,7 @@ export class Worker implements MessageSink {
     const variables = {
       ...connectionVariables,
       ...toVariables(message),
-      NATS_REQUEST_HEADERS: fitVariable(headerLines(message.headers ?? []).join('\n')),
+      NATS_REQUEST_HEADERS: ifValidAsVariable(headerLines(message.headers ?? []).join('\n')),
       NATS_REQUEST_SEQUENCE: String(sequence),
       NATS_REQUEST_DELIVERIES: String(deliveries),
     }

@@ -3,20 +3,20 @@ import {userInfo} from 'node:os'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {
-  archiver,
   authorityFiles,
-  background,
+  backgroundSpawnOptions,
   compileWildcards,
   defaultEditor,
   fileKey,
+  findFileNameProblem,
   findNullDevice,
   homeFolder,
-  nameFault,
   ownCache,
   programFile,
   renameFile,
   retryWhileLocked,
   shellCommand,
+  tarProgram,
   withoutDrive,
   withSlashes,
 } from '#core/os/platform.ts'
@@ -102,14 +102,14 @@ describe('the name of a file on Windows', () => {
     'com¹',
     'prn .x',
   ])('is not %j', (name) => {
-    expect(nameFault(name, 'win32')).toMatch(/Windows/)
-    expect(nameFault(name, 'linux')).toBeUndefined()
-    expect(nameFault(name, 'darwin')).toBeUndefined()
+    expect(findFileNameProblem(name, 'win32')).toMatch(/Windows/)
+    expect(findFileNameProblem(name, 'linux')).toBeUndefined()
+    expect(findFileNameProblem(name, 'darwin')).toBeUndefined()
   })
 
   test.each(['report.pdf', '.hidden', 'console', 'com10', 'auxiliary.txt', 'a b', 'größe', "it's"])(
     'may be %j',
-    (name) => expect(nameFault(name, 'win32')).toBeUndefined(),
+    (name) => expect(findFileNameProblem(name, 'win32')).toBeUndefined(),
   )
 })
 
@@ -129,10 +129,10 @@ test('paths of Windows become names with slashes; elsewhere a backslash is a cha
 test('programs are named, found and started as each system requires', () => {
   expect(programFile('nats-server', 'win32')).toBe('nats-server.exe')
   expect(programFile('nats-server', 'darwin')).toBe('nats-server')
-  expect(archiver({SystemRoot: 'D:\\Win'}, 'win32')).toBe('D:\\Win\\System32\\tar.exe')
-  expect(archiver({}, 'darwin')).toBe('tar')
-  expect(background('win32')).toEqual({detached: false, windowsHide: true})
-  expect(background('linux').detached).toBe(true)
+  expect(tarProgram({SystemRoot: 'D:\\Win'}, 'win32')).toBe('D:\\Win\\System32\\tar.exe')
+  expect(tarProgram({}, 'darwin')).toBe('tar')
+  expect(backgroundSpawnOptions('win32')).toEqual({detached: false, windowsHide: true})
+  expect(backgroundSpawnOptions('linux').detached).toBe(true)
 
   expect(shellCommand('code --wait', 'C:\\a b\\x.yaml', 'win32')).toEqual([
     'code --wait "C:\\a b\\x.yaml"',

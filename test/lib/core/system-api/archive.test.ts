@@ -112,8 +112,8 @@ test('names servers that are missing in an archive, with the reason if known', a
     'clusters/C1/N1/variables/0001.json': answer('N1', {}),
     'misc/audit_gather_metadata.json': JSON.stringify({complete: false, problems}),
   })
-  const {faults, active} = await collectAnswers(await Archive.open(partial), {kind: 'VARZ'})
-  expect({faults, active}).toEqual({
+  const {faults, serverCount} = await collectAnswers(await Archive.open(partial), {kind: 'VARZ'})
+  expect({faults, active: serverCount}).toEqual({
     faults: [{server: 'N2', problem: 'it did not answer'}],
     active: 2,
   })

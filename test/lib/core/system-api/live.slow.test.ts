@@ -36,8 +36,8 @@ const alsoAnswer = async (kind: string, answers: string[]) => {
 
 describe('a request to all servers', () => {
   test('ends when servers of all versions have responded', async () => {
-    const {names, faults, active} = await ask({kind: 'VARZ'}, {timeout: 100_000})
-    expect({names, faults, active}).toEqual({
+    const {names, faults, serverCount} = await ask({kind: 'VARZ'}, {timeout: 100_000})
+    expect({names, faults, active: serverCount}).toEqual({
       names: ['N1', 'N2', 'N3', 'N4'],
       faults: [],
       active: 4,
@@ -66,8 +66,8 @@ describe('a request to all servers', () => {
   })
 
   test('stops after the expected number of servers', async () => {
-    const {answers, active} = await ask({kind: 'STATSZ', expect: 1})
-    expect([answers.length, active]).toEqual([1, 4])
+    const {answers, serverCount} = await ask({kind: 'STATSZ', expect: 1})
+    expect([answers.length, serverCount]).toEqual([1, 4])
     const {names, faults} = await ask({kind: 'STATSZ', expect: 6}, {timeout: 4000})
     const missing = {problem: 'it did not answer'}
     expect({names, faults}).toEqual({names: ['N1', 'N2', 'N3', 'N4'], faults: [missing, missing]})

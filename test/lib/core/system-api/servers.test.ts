@@ -29,7 +29,7 @@ const serversWith = (system_account: string, accounts: {[id: string]: string}): 
       text: '',
       rtt: 0,
     })
-    return {faults: [], active: 1}
+    return {faults: [], serverCount: 1}
   },
 })
 

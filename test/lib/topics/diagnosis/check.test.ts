@@ -341,7 +341,7 @@ const servers: Pick<Servers, 'ask'> = {
         ) as ServerResponse,
       )
     }
-    return {faults: [], active: 2}
+    return {faults: [], serverCount: 2}
   },
 }
 

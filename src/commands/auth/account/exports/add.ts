@@ -65,7 +65,7 @@ export default class AuthAccountExportsAdd extends AccountCommand {
     })
 
     this.log(renderExport(exported))
-    this.changes.conclude(`Export ${exported.subject} was added to account ${account.name}`)
+    this.changes.logOutcomeLast(`Export ${exported.subject} was added to account ${account.name}`)
     return exported
   }
 }

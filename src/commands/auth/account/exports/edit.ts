@@ -28,7 +28,7 @@ export default class AuthAccountExportsEdit extends AccountCommand {
 
     const exported = findShared(claims.nats, 'exports', args.subject)
     this.log(renderExport(exported))
-    this.changes.conclude(`Export ${exported.subject} of account ${account.name} was updated`)
+    this.changes.logOutcomeLast(`Export ${exported.subject} of account ${account.name} was updated`)
     return exported
   }
 }

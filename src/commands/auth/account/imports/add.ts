@@ -82,7 +82,7 @@ export default class AuthAccountImportsAdd extends AccountCommand {
     const shared = describeSharedService(changed.claims.nats.imports, imported)
     if (shared) this.warn(shared)
     this.log(renderImport(imported, source?.name))
-    this.changes.conclude(`Import ${imported.subject} was added to account ${account.name}`)
+    this.changes.logOutcomeLast(`Import ${imported.subject} was added to account ${account.name}`)
     return imported
   }
 }

@@ -40,7 +40,7 @@ export default class AuthAccountImportsEdit extends AccountCommand {
     const shared = flags.local && describeSharedService(changed.claims.nats.imports, imported)
     if (shared) this.warn(shared)
     this.log(renderImport(imported, sourceName(account, imported)))
-    this.changes.conclude(`Import ${imported.subject} of account ${account.name} was updated`)
+    this.changes.logOutcomeLast(`Import ${imported.subject} of account ${account.name} was updated`)
     return imported
   }
 }

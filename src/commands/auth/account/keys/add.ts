@@ -83,7 +83,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
       warnAboutBearer(account, this.reporter)
     }
     this.log(renderRole(role, account))
-    this.changes.conclude(`Role ${role.role} was added to account ${account.name}`)
+    this.changes.logOutcomeLast(`Role ${role.role} was added to account ${account.name}`)
     return role
   }
 

@@ -65,7 +65,7 @@ export default class AuthAccountKeysEdit extends AccountCommand {
       warnAboutBearer(account, this.reporter)
     }
     this.log(renderRole(role, changed))
-    this.changes.conclude(`Role ${role.role} of account ${account.name} was updated`)
+    this.changes.logOutcomeLast(`Role ${role.role} of account ${account.name} was updated`)
     return role
   }
 }

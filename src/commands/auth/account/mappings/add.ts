@@ -51,7 +51,7 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
 
     const {mappings = {}} = claims.nats
     for (const source of Object.keys(added)) this.log(renderMapping(source, mappings[source] ?? []))
-    this.changes.conclude(`The mappings of account ${account.name} were updated`)
+    this.changes.logOutcomeLast(`The mappings of account ${account.name} were updated`)
     return mappings
   }
 }

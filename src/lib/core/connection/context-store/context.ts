@@ -2,7 +2,7 @@ import {CliError, UsageError} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
 import {isTooDeep, jsonProblem} from '#core/documents/json-file.ts'
-import {nameFault} from '#core/os/platform.ts'
+import {findFileNameProblem} from '#core/os/platform.ts'
 
 /** An empty context, with the keys of the Go client's files in their order. */
 export const emptyContext = {
@@ -161,5 +161,5 @@ export function nameProblem(name: string): string | undefined {
   if (/^[.-]/.test(name)) return `begins with "${name[0]}"`
   if (name.trim() !== name) return 'begins or ends with a space'
   if (Buffer.byteLength(name) > MAX_NAME_BYTES) return `is longer than ${MAX_NAME_BYTES} bytes`
-  return nameFault(name)
+  return findFileNameProblem(name)
 }

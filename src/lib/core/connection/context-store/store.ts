@@ -153,7 +153,7 @@ export const contextExists = (name: string) =>
  * macOS and Windows ignore the case of file names, so `Prod` can open the file of `prod`. This
  * returns the name that the file was saved with, or `name` if there is no such file.
  */
-export function findSpelling(name: string): string {
+export function findSavedSpelling(name: string): string {
   const names = contextNames()
   if (names.includes(name) || nameProblem(name) || !contextExists(name)) return name
   // The file exists but is not listed, so the file system ignores case. Compare as on macOS.
@@ -162,7 +162,7 @@ export function findSpelling(name: string): string {
 
 /** @throws CliError (8) if the file of this name belongs to another context */
 export function refuseOtherSpelling(name: string): void {
-  const other = findSpelling(name)
+  const other = findSavedSpelling(name)
   if (other === name) return
   throw new CliError(`context "${name}" would have the same file as context "${other}"`, {
     exitCode: ExitCode.Conflict,
@@ -182,16 +182,16 @@ export function notFound(name: string): NotFoundError {
 }
 
 /** The name of the selected context, which may no longer exist. */
-export const selectedContext = (): string | undefined => readName(selectedFile())
+export const selectedContextName = (): string | undefined => readName(selectedFile())
 
-export const previousContext = (): string | undefined => readName(previousFile())
+export const previousContextName = (): string | undefined => readName(previousFile())
 
 /**
  * The selected context; undefined if none is selected, or if `server exec` hides it. A missing
  * context is an error, and stays selected: without it commands could use the wrong server.
  */
 export function readSelectedContext(): SavedContext | undefined {
-  const name = selectedContext()
+  const name = selectedContextName()
   if (name === undefined || isHiddenByExec(name)) return undefined
 
   const context = nameProblem(name) ? undefined : readIfSaved(name)

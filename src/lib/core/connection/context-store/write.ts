@@ -12,14 +12,14 @@ import {
   contextExists,
   contextFolder,
   contextPath,
-  findSpelling,
+  findSavedSpelling,
   notFound,
-  previousContext,
+  previousContextName,
   previousFile,
   readContext,
   readIfSaved,
   refuseOtherSpelling,
-  selectedContext,
+  selectedContextName,
   selectedFile,
 } from './store.ts'
 
@@ -43,11 +43,11 @@ export async function updateContext(name: string, change: (saved: Context | unde
 
 /** Removes a context, even an unreadable one, and its selection. */
 export async function removeContext(name: string): Promise<{unselected: boolean}> {
-  if (!contextExists(name) || findSpelling(name) !== name) throw notFound(name)
+  if (!contextExists(name) || findSavedSpelling(name) !== name) throw notFound(name)
 
   const path = contextPath(name)
   return changing(`remove context "${name}"`, () => {
-    const unselected = findSpelling(selectedContext() ?? '') === name
+    const unselected = findSavedSpelling(selectedContextName() ?? '') === name
     rmSync(path, {force: true})
     if (unselected) rmSync(selectedFile())
     return {unselected}
@@ -56,12 +56,12 @@ export async function removeContext(name: string): Promise<{unselected: boolean}
 
 export async function selectContext(given: string): Promise<Context> {
   const context = readContext(given)
-  const name = findSpelling(given)
+  const name = findSavedSpelling(given)
   recordSelection(name)
-  if (selectedContext() === name) return context
+  if (selectedContextName() === name) return context
 
   await changing(`select context "${name}"`, () => {
-    const before = selectedContext()
+    const before = selectedContextName()
     if (before !== undefined && before !== name) replaceFile(previousFile(), before)
     replaceFile(selectedFile(), name)
   })
@@ -71,8 +71,8 @@ export async function selectContext(given: string): Promise<Context> {
 export type ContextSelection = {selected?: string; previous?: string}
 
 export const currentSelection = (): ContextSelection => ({
-  selected: selectedContext(),
-  previous: previousContext(),
+  selected: selectedContextName(),
+  previous: previousContextName(),
 })
 
 /** Removes contexts, and restores an earlier selection if one of them is selected. */
@@ -81,7 +81,7 @@ export async function removeTemporaryContexts(
   {selected, previous}: ContextSelection,
 ): Promise<void> {
   await changing('remove temporary contexts', () => {
-    const isSelected = names.includes(selectedContext() ?? '')
+    const isSelected = names.includes(selectedContextName() ?? '')
     for (const name of names) rmSync(contextPath(name), {force: true})
     if (!isSelected) return
 
@@ -100,9 +100,9 @@ export async function removeTemporaryContexts(
  * @returns the name of the context that was selected
  */
 export async function unselectContext(): Promise<string | undefined> {
-  if (selectedContext() === undefined) return undefined
+  if (selectedContextName() === undefined) return undefined
   return changing('unselect the context', () => {
-    const name = selectedContext()
+    const name = selectedContextName()
     if (name === undefined) return undefined
     replaceFile(previousFile(), name)
     rmSync(selectedFile())

@@ -167,8 +167,8 @@ export class JetStreamApi {
   }
 
   /** Whether --minimal-requests is set. */
-  get isMinimal(): boolean {
-    return this.permissions.isMinimal
+  get hasMinimalRequests(): boolean {
+    return this.permissions.hasMinimalRequests
   }
 
   /**

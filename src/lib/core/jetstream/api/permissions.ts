@@ -27,8 +27,11 @@ export type ApiRequest = {
  *
  * @param action `list streams`
  */
-export const describeRefusal = ({isMinimal}: {isMinimal: boolean}, action: string): string =>
-  isMinimal ? `--minimal-requests does not ${action}` : `not permitted to ${action}`
+export const describeRefusal = (
+  {hasMinimalRequests}: {hasMinimalRequests: boolean},
+  action: string,
+): string =>
+  hasMinimalRequests ? `--minimal-requests does not ${action}` : `not permitted to ${action}`
 
 /** A refusal takes one round trip, but a stream without a leader never responds. */
 const FIRST_RESPONSE_MS = 1000
@@ -44,7 +47,7 @@ const hasLogin = (settings: Settings): boolean =>
  */
 export class Permissions {
   /** Whether --minimal-requests is set. */
-  readonly isMinimal: boolean
+  readonly hasMinimalRequests: boolean
   /**
    * Without a login, restrictions are rare, and no round trip is spent to avoid a refusal. If the
    * settings are not known, a login is assumed.
@@ -59,7 +62,7 @@ export class Permissions {
   private readonly firstOptionalRequests = new Map<string, Promise<unknown>>()
 
   constructor(settings?: Settings) {
-    this.isMinimal = settings?.['minimal-requests']?.value ?? false
+    this.hasMinimalRequests = settings?.['minimal-requests']?.value ?? false
     this.hasLogin = !settings || hasLogin(settings)
     this.hasJwt = Boolean(settings?.creds || settings?.nsc || settings?.jwt)
   }
@@ -98,7 +101,7 @@ export class Permissions {
     const similar = need === 'optional' && this.refusals.get(kind)
     if (similar) throw new CliError(`a similar request was refused: ${similar.message}`, similar)
 
-    if (this.isMinimal && (need === 'optional' || need === 'safetyCheck')) {
+    if (this.hasMinimalRequests && (need === 'optional' || need === 'safetyCheck')) {
       throw new CliError(`--minimal-requests omits the request to "${subject}"`, {
         exitCode: ExitCode.Auth,
         hint: 'add --no-minimal-requests to send it',

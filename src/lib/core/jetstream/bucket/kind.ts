@@ -74,7 +74,11 @@ export const toBucketName = ({prefix}: BucketKind, stream: string): string | und
   stream.startsWith(prefix) ? stream.slice(prefix.length) : undefined
 
 /** @param cause the error "stream not found" */
-export function noBucket(kind: BucketKind, bucket: string, cause: CliError): NotFoundError {
+export function createBucketNotFoundError(
+  kind: BucketKind,
+  bucket: string,
+  cause: CliError,
+): NotFoundError {
   const api = findFailedRequest(cause)?.api.unaborted
   return new NotFoundError(
     `bucket not found: ${withDomain(bucket, api?.prefix)}`,
@@ -118,7 +122,7 @@ export function withBucketNotFound<T>(
 ): Promise<T> {
   return work.catch((error) => {
     throw isNotFound(error) && error.errCode === ErrorCode.StreamNotFound
-      ? noBucket(kind, bucket, error)
+      ? createBucketNotFoundError(kind, bucket, error)
       : error
   })
 }

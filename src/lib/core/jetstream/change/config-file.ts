@@ -17,9 +17,9 @@ import {
   type Fields,
   isZero,
   listRequiredFeatures,
+  listUnknownFields,
   sameValue,
   toApiValues,
-  unknownFields,
   unsetValue,
 } from '../config/fields.ts'
 import {dropIgnoredFields} from '../config/ignored-fields.ts'
@@ -158,7 +158,7 @@ export function checkStreamOfFile(file: ConfigFile | undefined, stream: string):
 
 /** @throws UsageError if the file has fields that no known server has, such as misspelt ones */
 export function checkKnownFields({path, config}: ConfigFile, fields: Fields): void {
-  const unknown = unknownFields(config, fields)
+  const unknown = listUnknownFields(config, fields)
   if (unknown.length > 0) {
     throw new UsageError(
       `--config: ${path}: fields unknown to servers up to ${NEWEST_SERIES}: ${unknown.join(', ')}`,

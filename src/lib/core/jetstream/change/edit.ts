@@ -14,7 +14,7 @@ import {
   toLossRecord,
 } from '../api/destructive/announcement.ts'
 import {jetstreamVersion} from '../api/requirements.ts'
-import {checkConfig, type Difference, type Fields, unknownFields} from '../config/fields.ts'
+import {checkConfig, type Difference, type Fields, listUnknownFields} from '../config/fields.ts'
 import {serverMetadata, withoutServerMetadata} from '../config/metadata.ts'
 import type {About} from '../config/yaml.ts'
 import {suggestFields} from '../hints/fields.ts'
@@ -148,8 +148,8 @@ async function editInEditor<T extends Json, Info>(
       )
     }
 
-    const unknownBefore = unknownFields(before, fields)
-    const unknown = unknownFields(config, fields).find((path) => !unknownBefore.includes(path))
+    const unknownBefore = listUnknownFields(before, fields)
+    const unknown = listUnknownFields(config, fields).find((path) => !unknownBefore.includes(path))
     if (unknown) throw new UsageError(`unknown field: ${unknown}`, suggestFields([unknown], fields))
 
     const whole = {

@@ -17,9 +17,9 @@ export type ChangeDialog = {
   show(text: Text, flags: LossFlags): void
   reporter: Reporter
   /** Whether a person reads the output in a terminal. The command then reports what it did. */
-  isWatched(): boolean
+  isReadInTerminal(): boolean
   /** Reports the loss, asks where necessary, and ends a dry run by throwing Exit (10). */
-  announceLoss(
+  confirmLossIfAny(
     plan: LossPlan & {replacement?: Replacement},
     flags: LossFlags,
   ): Promise<Announcement>
@@ -63,7 +63,7 @@ async function warnAndCheckDryRun(api: JetStreamApi, plan: Plan, flags: LossFlag
 /**
  * Prints the warnings, and asks only about a loss or a replacement. A dry run ends here.
  *
- * @throws what the server would refuse in a dry run; as Changes.announceLoss
+ * @throws what the server would refuse in a dry run; as Changes.confirmLossIfAny
  */
 export async function reviewAddition(
   dialog: ChangeDialog,
@@ -73,7 +73,7 @@ export async function reviewAddition(
 ): Promise<Announcement> {
   const {effect, forecast, replacement} = plan
   await warnAndCheckDryRun(api, plan, flags)
-  return dialog.announceLoss({effect, forecasts: [forecast], replacement}, flags)
+  return dialog.confirmLossIfAny({effect, forecasts: [forecast], replacement}, flags)
 }
 
 /**
@@ -101,7 +101,10 @@ export async function reviewEdit(
   if (plan.needsRecheck) await forecast.recheck?.()
   // Without `asks`, there is a question only if something is lost.
   const asks = isBucket ? undefined : 'required'
-  return dialog.announceLoss({effect: `edit ${forecast.title}`, forecasts: [forecast], asks}, flags)
+  return dialog.confirmLossIfAny(
+    {effect: `edit ${forecast.title}`, forecasts: [forecast], asks},
+    flags,
+  )
 }
 
 /** The fields that servers change because of a backoff, schedules or a marker TTL. */

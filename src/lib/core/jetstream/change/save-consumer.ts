@@ -51,7 +51,7 @@ export async function addConsumer(
 ): Promise<Added<ConsumerInfo>> {
   const {stream, assumesDefaults} = given
   // A terminal shows whether the consumer is new, which the response to a creation does not say.
-  const reportsIfNew = dialog.isWatched()
+  const reportsIfNew = dialog.isReadInTerminal()
   const mustLookUpFirst = flags['dry-run'] || reportsIfNew || assumesDefaults
   // If this succeeds, nothing is lost or replaced, and the steps below only print warnings.
   const alreadyCreated = mustLookUpFirst ? undefined : await tryToCreateWithoutLookup(api, given)

@@ -60,7 +60,7 @@ export async function addStream(
   const title = formatTitle(given)
   const {name: stream, sources, max_bytes: size = -1} = given.config
   const isDryRun = flags['dry-run']
-  const reportsIfNew = dialog.isWatched() || given.assumesDefaults
+  const reportsIfNew = dialog.isReadInTerminal() || given.assumesDefaults
   const existing = await findExisting(api, given.config, isDryRun, reportsIfNew)
   // Usually the server compares an existing stream. But a dry run sends nothing, and clusters
   // before 2.15 do not respond if a stream with sources is created again.

@@ -197,7 +197,7 @@ export const MAX_LAG = 1000
 const RECENT_CONTACT_NS = 2e9
 
 /** The peers that are down. Servers take minutes to report a killed one as offline. */
-export function listOfflinePeers(cluster: ClusterInfo | null | undefined): PeerInfo[] {
+export function listDownPeers(cluster: ClusterInfo | null | undefined): PeerInfo[] {
   const {leader, leader_since: since, desired} = cluster ?? {}
   // A leader that was elected after a member failed has never seen it. So an unseen member is down
   // if the leader has had time to see it, and no move can have just added it.
@@ -217,7 +217,7 @@ export const describeDown = (servers: string[]): string =>
 /** Whether members are down, and the others are just enough for a quorum. */
 export function isOneFailureAway(cluster: ClusterInfo | null | undefined): boolean {
   const size = 1 + listFollowers(cluster).filter(({pending}) => !pending).length
-  const down = listOfflinePeers(cluster).filter(({pending}) => !pending).length
+  const down = listDownPeers(cluster).filter(({pending}) => !pending).length
   const quorum = Math.floor(size / 2) + 1
   return Boolean(cluster?.leader) && down > 0 && size - down === quorum
 }
@@ -225,7 +225,7 @@ export function isOneFailureAway(cluster: ClusterInfo | null | undefined): boole
 /** Describes replicas that are offline or behind: `has an offline replica: …`. */
 export function replicaWarnings(cluster: ClusterInfo | null | undefined): string[] {
   if (!cluster?.name) return []
-  const down = listOfflinePeers(cluster)
+  const down = listDownPeers(cluster)
   return listFollowers(cluster).flatMap((peer) => {
     const {name, current, lag = 0, active = 0} = peer
     const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENT_CONTACT_NS

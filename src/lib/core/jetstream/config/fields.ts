@@ -150,7 +150,7 @@ export function listInvalidFields(config: Json, fields: Fields, path = ''): stri
     if (value === undefined || value === null || value === '') {
       return required ? [`${path}/${name}: is missing`] : []
     }
-    return valueFaults(value, kind, `${path}/${name}`)
+    return listValueFaults(value, kind, `${path}/${name}`)
   })
 }
 
@@ -197,7 +197,7 @@ const CHECKS: {
 }
 
 /** Like `listInvalidFields`, for one value. Each text begins with `path`. */
-export function valueFaults(value: unknown, kind: FieldKind, path: string): string[] {
+export function listValueFaults(value: unknown, kind: FieldKind, path: string): string[] {
   const expected = (what: string) => [`${path}: must be ${what} but is ${shorten(toJson(value))}`]
   if (typeof kind === 'string') {
     const [isValid, description] = CHECKS[kind]
@@ -212,7 +212,7 @@ export function valueFaults(value: unknown, kind: FieldKind, path: string): stri
 
   if ('each' in kind) {
     if (!Array.isArray(value)) return expected('a list of objects')
-    return value.flatMap((item, i) => valueFaults(item, {fields: kind.each}, `${path}/${i}`))
+    return value.flatMap((item, i) => listValueFaults(item, {fields: kind.each}, `${path}/${i}`))
   }
 
   const {least, most = MAX_UINT64} = kind
@@ -226,12 +226,12 @@ const shorten = (text: string) =>
   text.length > MAX_SHOWN_CHARACTERS ? `${text.slice(0, MAX_SHOWN_CHARACTERS)}…` : text
 
 /** Paths of the fields that no known server version has: `placement.foo`. */
-export function unknownFields(config: Json, fields: Fields, path = ''): string[] {
+export function listUnknownFields(config: Json, fields: Fields, path = ''): string[] {
   return Object.entries(config).flatMap(([name, value]) => {
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined
     if (!field) return [path + name]
     return listNestedObjects(value, field.kind).flatMap(({fields: inner, object, index}) =>
-      unknownFields(object, inner, `${path}${name}${index}.`),
+      listUnknownFields(object, inner, `${path}${name}${index}.`),
     )
   })
 }

@@ -40,9 +40,9 @@ export type AckBlock = {
   /** Their reply subjects. */
   replies: string[]
   /** Resolves when the operating system has accepted the messages; undefined if it already has. */
-  taken: Promise<void> | undefined
+  written: Promise<void> | undefined
   /** The position in the output after these messages. */
-  end: number
+  outputEnd: number
   /** Number of messages that the consumer had not delivered yet. */
   pending: number
 }
@@ -52,9 +52,9 @@ export type AcknowledgerOptions = {
   /**
    * Messages are acknowledged once they are written, as with --count, even if nobody reads them.
    */
-  isRequested: boolean
+  acksOnceWritten: boolean
   /** The messages go to files, so the reader of stdout does not matter. */
-  isSaved?: boolean
+  writesToFiles?: boolean
   /**
    * For messages of unknown consumers: whether the consumer of a reply subject never confirms an
    * acknowledgement, because it needs none.
@@ -102,9 +102,9 @@ export class Acknowledger {
   constructor(connection: NatsConnection, options: AcknowledgerOptions) {
     this.connection = connection
     this.kind = options.kind
-    this.acksOnceWritten = options.isRequested
+    this.acksOnceWritten = options.acksOnceWritten
     this.needsNoAck = options.needsNoAck
-    this.stdoutReader = options.isSaved ? undefined : new PipeReaderWatcher()
+    this.stdoutReader = options.writesToFiles ? undefined : new PipeReaderWatcher()
     this.inbox = createInbox(inboxPrefix(connection))
 
     this.subscription = connection.subscribe(`${this.inbox}.*`, {
@@ -126,7 +126,7 @@ export class Acknowledger {
 
   /**
    * To be called before anything is written to the output. On systems where only a failed write
-   * shows that the reader has exited, the `taken` of each block then waits for a test write.
+   * shows that the reader has exited, the `written` of each block then waits for a test write.
    */
   prepare(output: OutputStream): void {
     if (!this.acksOnceWritten && this.stdoutReader?.needsProbe) output.probeReader()
@@ -150,16 +150,18 @@ export class Acknowledger {
    *
    * @throws OutputClosed
    */
-  private async waitUntilRead({replies, taken, end, pending}: AckBlock): Promise<void> {
-    if (taken) await taken
-    const readUpTo = end - PIPE_BYTES
+  private async waitUntilRead({replies, written, outputEnd, pending}: AckBlock): Promise<void> {
+    if (written) await written
+    const readUpTo = outputEnd - PIPE_BYTES
     while (this.blocksInPipe[0] && this.blocksInPipe[0].end <= readUpTo) {
       this.blocksInPipe.shift()!.release()
     }
     const isSingleMessage = replies.length < 2
     // Unless the reader `isWatched`, the system does not report its exit, so a wait is useless.
     if (this.acksOnceWritten || isSingleMessage || !this.stdoutReader?.isWatched) return
-    const leftPipe = new Promise<void>((release) => this.blocksInPipe.push({end, release}))
+    const leftPipe = new Promise<void>((release) =>
+      this.blocksInPipe.push({end: outputEnd, release}),
+    )
     await Promise.race([leftPipe, this.stdoutReader.stays(pending > 0 ? BUSY_EXIT_MS : EXIT_MS)])
   }
 

@@ -46,7 +46,7 @@ type StreamPublisherOptions<T> = {
    */
   onRefused(item: T, error: CliError, wasRepeated?: boolean): void
   /** Called after all answers that arrived together, and regularly: a good moment to write. */
-  onBatchEnd?(): void
+  afterAnswers?(): void
   /** Whether messages may be sent again now; the default is yes. */
   retry?(): boolean
   /** Send messages again even if later ones are stored. */
@@ -360,14 +360,14 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   }
 
   /**
-   * Adapts the limit on bytes, calls `onBatchEnd`, starts the recovery once all messages in flight
-   * are held, and checks the conditions that are waited for.
+   * Adapts the limit on bytes, calls `afterAnswers`, starts the recovery once all messages in
+   * flight are held, and checks the conditions that are waited for.
    */
   private afterChange(): void {
     const {inFlight, recovery} = this
     inFlight.updateMaxBytes()
     try {
-      this.options.onBatchEnd?.()
+      this.options.afterAnswers?.()
     } catch (thrown) {
       this.condition.fail(thrown)
     }

@@ -53,14 +53,14 @@ export type Plan = {
   /** Where to start, unless a message was read. */
   start: Start
   /** If the slice ends at `pending`: the first consumer's messages that are left; else Infinity. */
-  leftUntilEnd: number
+  leftByFirstCount: number
   /** Number of consecutive consumers that were lost before their first message. */
   lostWithoutMessage: number
   /**
    * Whether the consumer's pending count decides where the end is: with --minimal-requests, or
    * because the user may not ask the leader.
    */
-  trustsConsumer: boolean
+  trustsPendingCount: boolean
 }
 
 type Outcome =
@@ -104,8 +104,8 @@ function hasUnreadMessages(
  * message with that sequence may be deleted, or on another subject. So `checkEnd` runs whenever the
  * consumer seems to have no more messages, and the first rule that applies ends the read:
  *
- * 1. With `plan.trustsConsumer`: the consumer has no pending messages, or `plan.leftUntilEnd` is 0.
- *    The latter ends a read although new messages keep arriving.
+ * 1. With `plan.trustsPendingCount`: the consumer has no pending messages, or
+ *    `plan.leftByFirstCount` is 0. The latter ends a read although new messages keep arriving.
  * 2. The consumer has no pending messages, and `leftByLeaderCount` is 0, so none was missed.
  * 3. A get shows that the leader has no more messages of the slice.
  */
@@ -221,7 +221,7 @@ export class Attempt implements OrderedReader {
 
     // Without `isPushBound`, our subscription has not reached the server of the consumer, and may
     // never do so. With --minimal-requests, we wait for it, except in another account or domain.
-    const waitsForPush = api.isMinimal && !api.isForeign
+    const waitsForPush = api.hasMinimalRequests && !api.isForeign
     const mayPull = !plan.mode.isPullDenied && !waitsForPush
     if (plan.mode.isPush && !created.isPushBound && mayPull) {
       plan.mode.fallBackToPull()
@@ -244,14 +244,14 @@ export class Attempt implements OrderedReader {
       plan.start = {sequence: plus(startsAfter, 1)}
     }
     if (slice.end === 'pending' && isUnused) {
-      plan.leftUntilEnd = Math.min(plan.leftUntilEnd, pending)
+      plan.leftByFirstCount = Math.min(plan.leftByFirstCount, pending)
     }
     const isOnLeader = session.state?.isSingle || (leader && leader === session.state?.leader)
     if (isOnLeader && isUnused && isPendingCountReliable(session, plan.start)) {
       this.leftByLeaderCount = pending
     }
     // A follower that is catching up reports too few pending messages.
-    if (!isOnLeader && hasUnreadMessages(session, slice)) plan.trustsConsumer = false
+    if (!isOnLeader && hasUnreadMessages(session, slice)) plan.trustsPendingCount = false
   }
 
   /**
@@ -288,12 +288,15 @@ export class Attempt implements OrderedReader {
 
     let isDone = isAfterEnd(slice, delivery)
     if (!isDone && sequence > session.position) {
-      plan.leftUntilEnd--
+      plan.leftByFirstCount--
       isDone = session.deliver(isWanted ? this.receiver : DISCARD, frame, delivery)
     }
 
-    if (isDone || sequence === slice.end) this.end({kind: 'done'})
-    else if ((pending === 0 && !this.isZeroPendingDoubtful) || plan.leftUntilEnd <= 0) this.onIdle()
+    if (isDone || sequence === slice.end) {
+      this.end({kind: 'done'})
+    } else if ((pending === 0 && !this.isZeroPendingDoubtful) || plan.leftByFirstCount <= 0) {
+      this.onIdle()
+    }
   }
 
   /**
@@ -352,11 +355,13 @@ export class Attempt implements OrderedReader {
    */
   private async checkEnd(): Promise<void> {
     const {api, plan} = this
-    if (plan.trustsConsumer) {
-      if (plan.leftUntilEnd <= 0 || this.consumer.pending() === 0) return this.end({kind: 'done'})
+    if (plan.trustsPendingCount) {
+      if (plan.leftByFirstCount <= 0 || this.consumer.pending() === 0) {
+        return this.end({kind: 'done'})
+      }
       // The consumer is idle, but has pending messages. Server 2.9 counts deleted ones, so only a
       // get shows the end. The get is tried only with --minimal-requests, until one is refused.
-      const mayTryGet = api.isMinimal && !this.isGetDenied
+      const mayTryGet = api.hasMinimalRequests && !this.isGetDenied
       if (!mayTryGet) return
     }
     if (this.leftByLeaderCount === 0 && this.consumer.pending() === 0) {
@@ -392,7 +397,7 @@ export class Attempt implements OrderedReader {
       session.reporter.inform(
         `${(error as Error).message}: reading until the consumer has no pending messages`,
       )
-      plan.trustsConsumer = true
+      plan.trustsPendingCount = true
       this.isGetDenied = true
       this.onIdle()
     } finally {

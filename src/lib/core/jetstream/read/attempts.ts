@@ -8,7 +8,7 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
 import {isBucket, type StreamSummary} from '../api/stream-state.ts'
 import {Attempt, isPendingCountReliable, type Plan} from './attempt.ts'
-import {isFilteredByClient, searchNewestSequence} from './last.ts'
+import {findNewestWithConsumers, isFilteredByClient} from './last.ts'
 import {ModeChoice} from './mode-choice.ts'
 import {BATCH} from './ordered.ts'
 import {OversizedMessageError, refuseOversized} from './oversized.ts'
@@ -25,7 +25,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
 
   const startAtNewest = async (state: StreamSummary) => {
     plan.start = {
-      sequence: await session.retryIfBegun(() => searchNewestSequence(api, slice, state)),
+      sequence: await session.retryOrFailEarly(() => findNewestWithConsumers(api, slice, state)),
     }
     // The sequence means nothing in a stream that replaces this one, so that must be checked.
     session.hasBegun = true
@@ -74,11 +74,11 @@ const createPlan = (session: ReadSession, slice: Slice): Plan => ({
   isWanted: createFilter(session, slice),
   batch: slice.batch ?? BATCH,
   start: slice.start,
-  leftUntilEnd: Infinity,
+  leftByFirstCount: Infinity,
   lostWithoutMessage: 0,
-  trustsConsumer:
+  trustsPendingCount:
     slice.end === 'pending' ||
-    (session.api.isMinimal && isPendingCountReliable(session, slice.start)),
+    (session.api.hasMinimalRequests && isPendingCountReliable(session, slice.start)),
 })
 
 /**

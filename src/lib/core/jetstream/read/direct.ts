@@ -21,7 +21,7 @@ import {stateFromLeader} from '../api/stream-state.ts'
 import {checkNextMessageSize} from './attempts.ts'
 import {readDirectMessage} from './direct-message.ts'
 import {Getter} from './getter.ts'
-import {getNewestSequence} from './last.ts'
+import {findNewestWithGets} from './last.ts'
 import {formatStartTime, type Start} from './position.ts'
 import {readStatus} from './protocol/status.ts'
 import type {ReadSession} from './session.ts'
@@ -56,7 +56,7 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
   const {api, signal} = session
   session.usesGets = true
   session.allowReadingWithoutLeader()
-  const start = await session.retryIfBegun(() => resolveStart(session, given))
+  const start = await session.retryOrFailEarly(() => resolveStart(session, given))
   const slice = {...given, start}
   /** Whether a request gets only one response, as through an import with the type singleton. */
   let getsOneResponse = false
@@ -93,7 +93,7 @@ async function resolveStart(session: ReadSession, {start, subjects}: Slice): Pro
 
   const {api, stream, state} = session
   const getter = new Getter(session, {acceptsAnyReplica: session.isReadingWithoutLeader})
-  const newest = 'last' in start ? await getNewestSequence(getter, subjects, state) : undefined
+  const newest = 'last' in start ? await findNewestWithGets(getter, subjects, state) : undefined
   if (newest !== undefined) return {sequence: newest}
 
   const {lastSequence} = state ?? (await stateFromLeader(api, stream))

@@ -57,7 +57,7 @@ export class Getter {
    * @param options.acceptsAnyReplica begin as with --minimal-requests
    */
   constructor(source: GetTarget, {needsCurrent = false, acceptsAnyReplica = false} = {}) {
-    this.acceptsAnyReplica = acceptsAnyReplica || source.api.isMinimal
+    this.acceptsAnyReplica = acceptsAnyReplica || source.api.hasMinimalRequests
     this.needsCurrent = needsCurrent
     this.source = source
     this.directCheck = new DirectCheck(source)
@@ -119,7 +119,7 @@ export class Getter {
     // be old, checking later ones gains nothing.
     if (!state?.isSingle || this.mayBeBehind) return {message, isCurrent: false}
 
-    const asksLeaderNext = !this.prefersLeader && !api.isMinimal
+    const asksLeaderNext = !this.prefersLeader && !api.hasMinimalRequests
     for (let attempt = 1; ; attempt++) {
       const isCurrent = await this.directCheck.isCurrent(query, message, state)
       // A message that is not current comes from a mirror, so the leader is the better choice. "Not

@@ -54,7 +54,7 @@ export const mayEndWithGap = (state: StreamSummary): boolean =>
   state.messages > 0 && !hasNoGaps(state)
 
 /** The sequence of the newest message on the subjects, found with gets; undefined without one. */
-export async function getNewestSequence(
+export async function findNewestWithGets(
   getter: Getter,
   subjects: string[],
   state: StreamSummary | undefined,
@@ -69,8 +69,8 @@ export async function getNewestSequence(
   return highest > 0 ? highest : undefined
 }
 
-/** Like `getNewestSequence`, with consumers. Without such a message, returns the next sequence. */
-export async function searchNewestSequence(
+/** Like `findNewestWithGets`, with consumers. Without such a message, returns the next sequence. */
+export async function findNewestWithConsumers(
   api: JetStreamApi,
   {stream, subjects}: StreamSubjects,
   state: StreamSummary,

@@ -12,7 +12,7 @@ import {isBucket, type StreamSummary, streamServerHas, waitForState} from '../ap
 import type {GetTarget} from './get-source.ts'
 import {type Getter, openGetter} from './getter.ts'
 import type {Slice} from './slice.ts'
-import {allowsNoConsumer} from './temporary.ts'
+import {isConsumerNotAllowed} from './temporary.ts'
 
 /** The state of a stream; undefined if this user may not ask for it. */
 export const stateIfPermitted = (
@@ -45,7 +45,7 @@ export async function chooseMethod(
   return {
     getter,
     untilOldMessagesGone:
-      followsInterestStream && !api.isMinimal && (await keepsDeadMessages(api, state)),
+      followsInterestStream && !api.hasMinimalRequests && (await keepsDeadMessages(api, state)),
   }
 }
 
@@ -107,7 +107,7 @@ export async function chooseGetter(
  * @throws that error, if it has another cause or the user may not get messages either
  */
 export async function fallBackToGetter(source: GetTarget, error: unknown): Promise<Getter> {
-  const isRefused = allowsNoConsumer(error) || source.api.isDeniedOrNotImported(error)
+  const isRefused = isConsumerNotAllowed(error) || source.api.isDeniedOrNotImported(error)
   const getter = isRefused ? await openGetter(source) : undefined
   if (!getter) throw error
   return getter

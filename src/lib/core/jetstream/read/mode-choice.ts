@@ -84,7 +84,7 @@ export class ModeChoice {
    */
   noteSilence(consumer: OrderedConsumer): void {
     if (this.isPush) this.noteSilentPush(consumer)
-    else if (consumer.isCutShort()) this.mode = 'single'
+    else if (consumer.stoppedAfterOneResponse()) this.mode = 'single'
     else if (this.hasFallenBack && hasSharedInbox(this.session)) this.notePullDenied()
   }
 
@@ -110,4 +110,4 @@ const hasSharedInbox = ({api, stream}: ReadSession): boolean =>
 const prefersPull = ({api, stream}: ReadSession): boolean =>
   getLink(api.connection).isSlow ||
   withoutFlowControl.has(api.connection) ||
-  (api.isMinimal && !isBucket(stream))
+  (api.hasMinimalRequests && !isBucket(stream))

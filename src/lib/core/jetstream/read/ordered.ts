@@ -165,7 +165,7 @@ export class OrderedConsumer {
   }
 
   /** Whether only one response arrives for each request. */
-  isCutShort(): boolean {
+  stoppedAfterOneResponse(): boolean {
     return this.mode === 'pull' && this.responseCount === 1
   }
 

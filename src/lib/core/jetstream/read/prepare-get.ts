@@ -17,7 +17,7 @@ import type {MessageQuery} from './stored-message.ts'
 export async function prepareGet(api: JetStreamApi, stream: string, query: MessageQuery) {
   // --minimal-requests waits for the state, because the users of a stream without direct gets may
   // lack the permission for them. Through a leaf node, the state shows whether a response fits.
-  const sendsInAdvance = !api.isMinimal && !mayDisconnectLeaf(api, query)
+  const sendsInAdvance = !api.hasMinimalRequests && !mayDisconnectLeaf(api, query)
   const direct = sendsInAdvance ? sendDirect({api, stream}, query) : undefined
   // The errors of both gets are handled by the `Getter`, if it needs their responses at all.
   const directFindsNothing = direct?.then((message) => !message).catch(() => false)

@@ -79,9 +79,11 @@ export async function readInSession(
 
   if ('sequence' in start) skipTo(session, minus(start.sequence, 1))
   if ('time' in start) {
-    const canSearch = await session.retryIfBegun(() => canSearchByTime(api, slice.subjects, state))
+    const canSearch = await session.retryOrFailEarly(() =>
+      canSearchByTime(api, slice.subjects, state),
+    )
     if (!canSearch) {
-      const sequence = await session.retryIfBegun(() => startOfTime(session, slice, start.time))
+      const sequence = await session.retryOrFailEarly(() => startOfTime(session, slice, start.time))
       // The sequence means nothing in a stream that replaces this one, so that must be checked.
       session.hasBegun = true
       return readFrom(sequence)
@@ -142,7 +144,11 @@ async function startOfTime(session: ReadSession, {subjects}: Slice, time: number
 
   try {
     // --minimal-requests avoids gets, for which the user may lack the permission.
-    return await findTime(api.isMinimal ? findWithConsumer : findWithGet, time, state?.lastSequence)
+    return await findTime(
+      api.hasMinimalRequests ? findWithConsumer : findWithGet,
+      time,
+      state?.lastSequence,
+    )
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error
     return findTime(findWithConsumer, time, state?.lastSequence)
@@ -154,7 +160,7 @@ async function startOfTime(session: ReadSession, {subjects}: Slice, time: number
  * interest stream is followed, a consumer can take over from the gets.
  */
 async function readWithBestMethod(session: ReadSession, slice: Slice, receiver: Receiver) {
-  const {getter, untilOldMessagesGone} = await session.retryIfBegun(() =>
+  const {getter, untilOldMessagesGone} = await session.retryOrFailEarly(() =>
     chooseMethod(session, slice, session.reporter),
   )
 

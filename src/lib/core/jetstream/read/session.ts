@@ -24,7 +24,7 @@ import {stateIfPermitted} from './method.ts'
 import type {OrderedConsumer} from './ordered.ts'
 import {OversizedMessageError} from './oversized.ts'
 import type {ReadContext, Slice} from './slice.ts'
-import {allowsNoConsumer} from './temporary.ts'
+import {isConsumerNotAllowed} from './temporary.ts'
 
 const RETRY_MS = 250
 const RECONNECT_POLL_MS = 50
@@ -117,7 +117,8 @@ export class ReadSession {
     // Only benchmarks give the retention policy. Their stream is neither looked up nor checked.
     const isBenchmark = Boolean(retention)
     if (isBenchmark) return
-    const state = given ?? (await this.retryIfBegun(() => stateIfPermitted(this.api, this.stream)))
+    const state =
+      given ?? (await this.retryOrFailEarly(() => stateIfPermitted(this.api, this.stream)))
     this.identity = state && new StreamIdentity(this.stream, state)
   }
 
@@ -171,7 +172,7 @@ export class ReadSession {
       // Comparing messages takes a get, which the user may not be permitted. A consumer ends with
       // its stream, so it needs this only after an outage, and not with --minimal-requests. Gets do
       // not fail if the stream is replaced between them, so they always need it.
-      const allowsExtraRequests = !api.isMinimal
+      const allowsExtraRequests = !api.hasMinimalRequests
       const comparesMessages = this.usesGets || (this.hadOutage && allowsExtraRequests)
       await this.identity?.check(api, comparesMessages)
       this.isReadingWithoutLeader = false
@@ -188,7 +189,7 @@ export class ReadSession {
   }
 
   /** Like `retry`, but before `hasBegun` it throws every error except that of a lost connection. */
-  async retryIfBegun<T>(work: () => Promise<T>): Promise<T> {
+  async retryOrFailEarly<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work()
     } catch (error) {
@@ -282,7 +283,7 @@ const isBug = (error: unknown) => describeError(error).stack !== undefined
 /** Whether another attempt cannot help. */
 const isFinal = (error: unknown): boolean =>
   isDenied(error) ||
-  allowsNoConsumer(error) ||
+  isConsumerNotAllowed(error) ||
   error instanceof StreamReplacedError ||
   error instanceof OversizedMessageError ||
   isBug(error)

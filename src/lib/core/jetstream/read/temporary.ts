@@ -168,7 +168,7 @@ const CONSUMER_NOT_ALLOWED_CODES: number[] = [
 ]
 
 /** Whether an error shows that the server would reject every consumer for reading. */
-export const allowsNoConsumer = (error: unknown) =>
+export const isConsumerNotAllowed = (error: unknown) =>
   error instanceof ApiError && CONSUMER_NOT_ALLOWED_CODES.includes(error.errCode)
 
 /** Like `api.ifPermitted`, and also undefined if the stream allows no consumer. */
@@ -179,7 +179,7 @@ export async function ifConsumerAllowed<T>(
   try {
     return await api.ifPermitted(work)
   } catch (error) {
-    if (!allowsNoConsumer(error)) throw error
+    if (!isConsumerNotAllowed(error)) throw error
     return undefined
   }
 }
@@ -208,7 +208,7 @@ export async function removeConsumer(
   const remove = (api: JetStreamApi) =>
     deleteConsumer(api, stream, name, Announcement.forOwnData(stream), timeout)
   // With --minimal-requests, `optional` would omit this, but a stream can limit its consumers.
-  const request = api.isMinimal ? remove(api.unaborted) : api.unaborted.optional(remove)
+  const request = api.hasMinimalRequests ? remove(api.unaborted) : api.unaborted.optional(remove)
   return request.then(() => true, isServerResponse)
 }
 

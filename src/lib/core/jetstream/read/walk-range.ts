@@ -5,7 +5,7 @@ import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {findTime} from './find-time.ts'
 import type {Getter} from './getter.ts'
-import {getNewestSequence} from './last.ts'
+import {findNewestWithGets} from './last.ts'
 import type {ReadSession} from './session.ts'
 import type {Slice} from './slice.ts'
 
@@ -24,7 +24,7 @@ export async function findFirstSequence(
 
   // The start is the last message. Without a state, `findLastSequence` has already found it.
   if (!state) return maxInteger(1, last)
-  return (await getNewestSequence(getter, subjects, state)) ?? plus(last, 1)
+  return (await findNewestWithGets(getter, subjects, state)) ?? plus(last, 1)
 }
 
 /**

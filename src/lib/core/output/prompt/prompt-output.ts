@@ -3,7 +3,7 @@ import {Writable} from 'node:stream'
 import type {WriteStream} from 'node:tty'
 import {isWindows} from '#core/os/platform.ts'
 import {renderBytes} from '../sanitize.ts'
-import {takeUnseen} from '../stdout.ts'
+import {takeTextsForPrompt} from '../stdout.ts'
 import {isErrorTerminal} from '../terminal.ts'
 
 /** The terminal of stdin comes first, because the answer is typed there. */
@@ -25,7 +25,7 @@ export function openPromptOutput(): PromptOutput {
   terminal ??= new (process.getBuiltinModule('node:tty').WriteStream)(openTerminal())
   const device = terminal
   const columns = device.columns || 80
-  for (const text of takeUnseen()) {
+  for (const text of takeTextsForPrompt()) {
     device.write(Buffer.concat([...renderBytes(text, {terminal: true, colors: false, columns})]))
   }
 

@@ -174,7 +174,9 @@ class Round {
   outcome(): RequestOutcome {
     const {identified, wantedCount, completeCount} = this
     if (this.begunIds.size === 0) throw this.createNoResponseError()
-    if (completeCount >= wantedCount) return {faults: [], active: identified.size, unchecked: []}
+    if (completeCount >= wantedCount) {
+      return {faults: [], serverCount: identified.size, unchecked: []}
+    }
 
     // The server behind a failed address may be selected, unless the one named server has answered.
     const faults = toSortedFaults([
@@ -192,7 +194,7 @@ class Round {
     const servers = [...identified.values()].map(({server}) => server)
     return {
       faults,
-      active: identified.size + this.addressFaults.length,
+      serverCount: identified.size + this.addressFaults.length,
       unchecked: findUnchecked(this.topologies, servers, this.question.select?.cluster),
     }
   }

@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {type ConfigFile, readConfigFile} from '#core/jetstream/change/config-file.ts'
-import {type Fields, listInvalidFields, unknownFields} from '#core/jetstream/config/fields.ts'
+import {type Fields, listInvalidFields, listUnknownFields} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {shortList} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -29,7 +29,7 @@ export async function readEditFile(
 
   const config = {name: 'any', ...file.config}
   const isValid =
-    unknownFields(config, fields).length + listInvalidFields(config, fields).length === 0
+    listUnknownFields(config, fields).length + listInvalidFields(config, fields).length === 0
   return isValid ? file : readManifest(path, fields, names, reporter).catch(() => file)
 }
 

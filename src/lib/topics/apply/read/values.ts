@@ -9,7 +9,7 @@ import {
   type Field,
   type FieldKind,
   type Fields,
-  valueFaults,
+  listValueFaults,
 } from '#core/jetstream/config/fields.ts'
 import {expandDomain} from '#core/jetstream/config/source-domain.ts'
 import {findField} from '#core/jetstream/hints/fields.ts'
@@ -322,7 +322,7 @@ function checked(
   kind: FieldKind,
   name: string,
 ): unknown {
-  const faults = valueFaults(read, kind, name)
+  const faults = listValueFaults(read, kind, name)
   for (const fault of faults) document.addFault(at, fault)
   return faults.length === 0 ? read : undefined
 }

@@ -57,8 +57,11 @@ export const accountFlags = {
   'js-tier': tierFlag({summary: 'Set the --js-… limits for streams with this many replicas'}),
   'js-disk': size({summary: 'Maximum file storage'}),
   'js-memory': size({summary: 'Maximum memory storage'}),
-  'js-streams': count({summary: 'Maximum streams', meaning: 'no limit, as is 0'}),
-  'js-consumers': count({summary: 'Maximum consumers of a stream', meaning: 'no limit, as is 0'}),
+  'js-streams': count({summary: 'Maximum streams', minusOneMeans: 'no limit, as is 0'}),
+  'js-consumers': count({
+    summary: 'Maximum consumers of a stream',
+    minusOneMeans: 'no limit, as is 0',
+  }),
   'js-max-pending': count({
     summary: 'Maximum unacknowledged messages of a consumer',
     helpValue: 'MESSAGES',

@@ -32,7 +32,7 @@ export abstract class BackupStreamCommand extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(BackupStreamCommand)
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
     const {stream, target} = args
     checkName('stream', stream)
     const api = await this.jetstream()

@@ -42,7 +42,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
 
   async run() {
     const {args, flags} = await this.parse(RestoreStreamCommand)
-    this.changes.begin()
+    this.changes.continueIfStdoutCloses()
     const {name, subjects, cluster, tag: tags, replicas, progress} = flags
     const folder = args.file
     const file =
@@ -81,7 +81,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
       const [replaced] = await waitForCluster(api, restored, {signal, reporter}, info)
       if (replaced) throw new ReplacedError(replaced)
       checkQuorum(restored, info)
-      this.changes.conclude(`Stream ${config.name} was restored`)
+      this.changes.logOutcomeLast(`Stream ${config.name} was restored`)
       return info
     })
   }

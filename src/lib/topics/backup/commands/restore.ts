@@ -84,7 +84,7 @@ export abstract class RestoreCommand extends NatsCommand {
     return advice?.after
   }
 
-  /** @throws CliError if failed messages would be lost without --force; as `announceLoss` */
+  /** @throws CliError if failed messages would be lost without --force; as `confirmLossIfAny` */
   protected announcePlans(
     effect: string,
     plans: RestorePlan[],
@@ -103,6 +103,6 @@ export abstract class RestoreCommand extends NatsCommand {
       for (const text of notices) this.inform(`Stream ${backup.config.name}: ${text}`)
     }
     const asks = plans.some(({doubles}) => doubles) ? 'timed' : undefined
-    return this.changes.announceLoss({effect, forecasts, asks}, flags)
+    return this.changes.confirmLossIfAny({effect, forecasts, asks}, flags)
   }
 }

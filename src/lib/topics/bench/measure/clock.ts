@@ -32,7 +32,10 @@ let threadOffset = measureThreadOffset()
  */
 let coordinatorOffset = 0
 
-/** Milliseconds of a monotonic clock that all threads of this process share, after `alignClock`. */
+/**
+ * Milliseconds of a monotonic clock that all threads of this process share, after
+ * `followMainThreadClock`.
+ */
 export const machineClock = (): number => performance.now() + threadOffset
 
 /** The clock of a benchmark: `machineClock`, or on agents the clock of the coordinator. */
@@ -43,7 +46,7 @@ export const clock = (): number => performance.now() + threadOffset + coordinato
  *
  * @param ms by how much that clock is ahead of `machineClock`
  */
-export function shiftClock(ms: number): void {
+export function followCoordinatorClock(ms: number): void {
   coordinatorOffset = ms
 }
 
@@ -57,7 +60,7 @@ const MAX_ROUNDS = 100
  *
  * @param readOther asks the other thread for its time, which it reads between question and answer
  */
-export async function compareClock(readOther: () => Promise<number>): Promise<number> {
+export async function measureLeadOverThread(readOther: () => Promise<number>): Promise<number> {
   let lowerBound = -Infinity
   let upperBound = Infinity
   for (let round = 0; round < MAX_ROUNDS && upperBound - lowerBound > ACCURATE_MS; round++) {
@@ -74,9 +77,9 @@ export async function compareClock(readOther: () => Promise<number>): Promise<nu
 /**
  * In a worker thread: sets its `machineClock` to that of the main thread.
  *
- * @param ms by how much the main thread is ahead, as `compareClock` has measured there
+ * @param ms by how much the main thread is ahead, as `measureLeadOverThread` has measured there
  */
-export function alignClock(ms: number): void {
+export function followMainThreadClock(ms: number): void {
   threadOffset += ms
 }
 

@@ -8,7 +8,7 @@ import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import {findPipeOrDevice, followLink, statIfExists} from '#core/os/files.ts'
-import {isWrittenInPlace, watchReplacement, writeReport} from '#core/os/output-file.ts'
+import {isOnlyFileWritable, watchReplacement, writeReport} from '#core/os/output-file.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../measure/tally.ts'
@@ -150,7 +150,7 @@ function resolveWritableTarget(flag: string, path: string): string {
     if (!statSync(folder).isDirectory()) throw cannot(`${quote(folder)} is not a folder`)
     // A regular file is replaced by a new one, which needs a writable folder. Without that, the
     // file is overwritten. Pipes and devices are written to.
-    const isReplaced = isRegularOrMissing(target) && !isWrittenInPlace(target)
+    const isReplaced = isRegularOrMissing(target) && !isOnlyFileWritable(target)
     accessSync(isReplaced ? folder : target, constants.W_OK)
     return join(realpathSync(folder), basename(target))
   } catch (error) {

@@ -6,7 +6,7 @@
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
 import {
-  FAILURES,
+  FAILED_MESSAGE_COUNTS,
   type FigureName,
   formatCell,
   getFigure,
@@ -18,7 +18,7 @@ import {LIMITS} from './search.ts'
 
 export type Sweep = {stage: string; rows: SweepRow[]}
 /** `values` is by field. The row has a result for each file; undefined if that lacks the row. */
-export type SweepRow = {values: Map<string, string>; results: (BenchmarkResult | undefined)[]}
+export type SweepRow = {values: Map<string, string>; resultsByFile: (BenchmarkResult | undefined)[]}
 
 /** The stage, the values of the sweep and the job: `sizing replicas=3 size=1KiB: js pub async`. */
 const SWEPT_NAME = /^(.+?)( [\w.-]+=.+): (.+)$/
@@ -44,8 +44,11 @@ export function listSweeps(resultsByFile: BenchmarkResult[][]): Sweep[] {
       values.set(JOB_FIELD, job)
 
       const rowsByName = rowsByStage.get(stage) ?? new Map<string, SweepRow>()
-      const row = rowsByName.get(name) ?? {values, results: resultsByFile.map(() => undefined)}
-      row.results[i] = result
+      const row = rowsByName.get(name) ?? {
+        values,
+        resultsByFile: resultsByFile.map(() => undefined),
+      }
+      row.resultsByFile[i] = result
       rowsByName.set(name, row)
       rowsByStage.set(stage, rowsByName)
     }
@@ -71,7 +74,7 @@ export function listFields({rows}: Sweep): string[] {
 }
 
 export const listResults = ({rows}: Sweep): BenchmarkResult[] =>
-  rows.flatMap(({results}) => results.filter((result) => result !== undefined))
+  rows.flatMap(({resultsByFile}) => resultsByFile.filter((result) => result !== undefined))
 
 export const getRateFigure = ({highest_rate}: BenchmarkResult): FigureName =>
   highest_rate === undefined ? 'rate' : 'highest_rate'
@@ -105,7 +108,7 @@ export type Compare = (first: BenchmarkResult, other: BenchmarkResult) => string
 
 type ComparedFiles = {files: string[]; compare: Compare}
 
-type Column = [head: string, cell: (results: SweepRow['results']) => string]
+type Column = [head: string, cell: (results: SweepRow['resultsByFile']) => string]
 
 /**
  * Only the same row of different files is compared. The rows of one file differ on purpose.
@@ -115,7 +118,7 @@ type Column = [head: string, cell: (results: SweepRow['results']) => string]
 export function toSweepTable(sweep: Sweep, compared?: ComparedFiles) {
   const results = listResults(sweep)
   const isAboveZero = (name: FigureName) => results.some((one) => summarizeFigure(one, name)?.value)
-  const figures = (['p50', 'p99', ...FAILURES] as FigureName[]).filter(isAboveZero)
+  const figures = (['p50', 'p99', ...FAILED_MESSAGE_COUNTS] as FigureName[]).filter(isAboveZero)
   figures.push(...selectConsumerColumns(results))
   const hasLimit = results.some(({limit, incomplete}) => limit || incomplete)
 
@@ -132,16 +135,16 @@ export function toSweepTable(sweep: Sweep, compared?: ComparedFiles) {
   const fields = listFields(sweep)
   return {
     head: [...fields, ...columns.map(([head]) => head)],
-    rows: sweep.rows.map(({values, results}) => [
+    rows: sweep.rows.map(({values, resultsByFile}) => [
       ...fields.map((field) => values.get(field) ?? ''),
-      ...columns.map(([, cell]) => cell(results)),
+      ...columns.map(([, cell]) => cell(resultsByFile)),
     ]),
   }
 }
 
 function listComparedColumns(files: string[], compare: Compare, figures: FigureName[]): Column[] {
   const rates = files.flatMap((file, i): Column[] => {
-    const ratio = (results: SweepRow['results']) => {
+    const ratio = (results: SweepRow['resultsByFile']) => {
       const first = results[0]
       const other = results[i]
       return first && other ? compare(first, other) : ''
@@ -164,7 +167,7 @@ function listComparedColumns(files: string[], compare: Compare, figures: FigureN
 /** What the rates mean, and what to do about a limit of the client. */
 export function listSweepNotes(sweep: Sweep): string[] {
   const results = listResults(sweep)
-  const isCompared = sweep.rows.some((row) => row.results.length > 1)
+  const isCompared = sweep.rows.some((row) => row.resultsByFile.length > 1)
   const notes = new Set<string>()
   for (const {plan} of results.filter(({plan}) => plan.findRate)) {
     const condition = plan.assertions?.join(', ') ?? 'no growing backlog'

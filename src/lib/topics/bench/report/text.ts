@@ -12,7 +12,7 @@ import type {LatencyStats, Totals} from '../measure/tally.ts'
 import type {ClientRole} from '../plan/plan.ts'
 import {
   createPercentileReader,
-  FAILURES,
+  FAILED_MESSAGE_COUNTS,
   formatCell,
   getFigure,
   isUnmeasuredLoss,
@@ -113,7 +113,7 @@ function renderRuns(result: BenchmarkResult): Text {
     'p50',
     'p99',
     'p999',
-    ...FAILURES,
+    ...FAILED_MESSAGE_COUNTS,
     'backlog',
     'ack_pause',
     'delivery_pause',

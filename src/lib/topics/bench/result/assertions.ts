@@ -37,7 +37,7 @@ export type Assertion = {
   name: FigureName
   operator: keyof typeof OPERATORS
   value: number
-  relative: boolean
+  isRatio: boolean
 }
 
 const GRAMMAR = /^\s*([a-z][\w.-]*)\s*(>=|<=|==|>|<)\s*(\S+)\s*$/i
@@ -101,7 +101,7 @@ export function parseAssertion(text: string): Assertion {
     name: name as FigureName,
     operator: operator as Assertion['operator'],
     value: number,
-    relative: ratio !== null,
+    isRatio: ratio !== null,
   }
 }
 
@@ -131,13 +131,13 @@ function readAssertableFigure(result: BenchmarkResult, name: FigureName): number
  * Compares the figure of an assertion with its value. A figure that was not measured fails.
  */
 export function compareWithThreshold(
-  {text, name, operator, value, relative}: Assertion,
+  {text, name, operator, value, isRatio}: Assertion,
   result: BenchmarkResult,
   first: BenchmarkResult,
 ): AssertionResult {
   const found = readAssertableFigure(result, name)
-  const foundInFirst = relative ? readAssertableFigure(first, name) : undefined
-  if (found === undefined || (relative && foundInFirst === undefined)) {
+  const foundInFirst = isRatio ? readAssertableFigure(first, name) : undefined
+  if (found === undefined || (isRatio && foundInFirst === undefined)) {
     return {assertion: text, held: false, found}
   }
 
@@ -206,15 +206,15 @@ export function checkAssertionsOf(
   }
 
   return assertions
-    .filter(({relative}) => !relative || result !== first)
+    .filter(({isRatio}) => !isRatio || result !== first)
     .map((assertion): AssertionResult & {text: string} => {
-      const {name, relative} = assertion
+      const {name, isRatio} = assertion
       const finding = compareWithThreshold(assertion, result, first)
       const cause = omitsUnansweredMessages(result, name) ? ' for the unanswered messages' : ''
       const text = describeAssertion(finding, name) + cause
       if (!finding.held || !isRateOrLatency(name)) return {...finding, text}
 
-      const omission = findOmission(result) ?? (relative ? findOmissionInFirst() : undefined)
+      const omission = findOmission(result) ?? (isRatio ? findOmissionInFirst() : undefined)
       if (!omission) return {...finding, text}
       return {...finding, held: false, text: `${text}, but ${omission}`}
     })

@@ -145,7 +145,7 @@ export const FIGURES = {
 export type FigureName = keyof typeof FIGURES
 
 /** The messages that did not succeed, in the order of all tables. */
-export const FAILURES: FigureName[] = ['errors', 'lost', 'not_sent', 'unanswered']
+export const FAILED_MESSAGE_COUNTS: FigureName[] = ['errors', 'lost', 'not_sent', 'unanswered']
 
 export const getFigure = (name: FigureName): FigureDefinition => FIGURES[name]
 

@@ -21,7 +21,7 @@ import {
   splitsMessages,
 } from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {clock, shiftClock, waitExactlyUntil} from '../measure/clock.ts'
+import {clock, followCoordinatorClock, waitExactlyUntil} from '../measure/clock.ts'
 import {INTERVAL_MS, type LatencyIntervals, LatencyRecorder} from '../measure/latency-timeline.ts'
 import {type ClientReport, Tally} from '../measure/tally.ts'
 import {measureUtilization} from '../measure/utilization.ts'
@@ -194,7 +194,7 @@ export class LocalGroup implements ClientGroup {
   }
 
   async prepare({number, shares, shift}: RunOrder): Promise<void> {
-    if (shift !== undefined) shiftClock(shift)
+    if (shift !== undefined) followCoordinatorClock(shift)
     this.cancelRun = new AbortController()
     const cancelled = this.cancelRun.signal
     // Each client listens to it.

@@ -3,7 +3,7 @@
 import {parentPort, workerData} from 'node:worker_threads'
 import {describeError} from '#core/base/errors.ts'
 import type {RunOrder} from '../kinds/client-shares.ts'
-import {alignClock, machineClock} from '../measure/clock.ts'
+import {followMainThreadClock, machineClock} from '../measure/clock.ts'
 import type {RunTime} from '../plan/plan.ts'
 import {type GroupOptions, LocalGroup} from './client-group.ts'
 import {forwardEvents, type GroupMessage} from './remote-group.ts'
@@ -28,7 +28,7 @@ async function work(): Promise<void> {
     if (message.say === 'clock') {
       send({say: 'clock', clock: machineClock()})
     } else if (message.say === 'align') {
-      alignClock(message.ms)
+      followMainThreadClock(message.ms)
     } else if (message.say === 'prepare') {
       await group.prepare(message.order)
       send({say: 'armed'})

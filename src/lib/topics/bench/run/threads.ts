@@ -4,7 +4,7 @@ import {Worker} from 'node:worker_threads'
 import {waitAtMost} from '#core/base/timer.ts'
 import {withSecretsForThread} from '#core/connection/login/embed.ts'
 import type {RunOrder} from '../kinds/client-shares.ts'
-import {compareClock} from '../measure/clock.ts'
+import {measureLeadOverThread} from '../measure/clock.ts'
 import type {BenchmarkSettings, RunTime} from '../plan/plan.ts'
 import type {GroupReport} from '../result/totals.ts'
 import {
@@ -98,7 +98,7 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   async alignClock(): Promise<void> {
     const read = async () =>
       (await this.waitForAnswer<{clock: number}>('clock', {say: 'clock'})).clock
-    this.send({say: 'align', ms: await compareClock(read)})
+    this.send({say: 'align', ms: await measureLeadOverThread(read)})
   }
 
   protected send(order: ThreadOrder): void {

@@ -12,7 +12,7 @@ import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'
 import {type BucketKind, bucketInfo, KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import {listSubjects} from '#core/jetstream/read/subjects.ts'
 import {newObjectConfig} from '#topics/object/config.ts'
-import {metaSubject, metaSubjects} from '#topics/object/meta.ts'
+import {metaSubject, metaSubjectFilter} from '#topics/object/meta.ts'
 import type {BucketPlan} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {DryRunContext} from './check-context.ts'
@@ -159,7 +159,9 @@ export const setUpGettingKeys = (context: SetupContext<'bucket'>): Promise<Workl
 /** @throws NotFoundError */
 export const setUpGettingObjects = (context: SetupContext<'bucket'>): Promise<WorkloadSetup> => {
   const {name} = context.plan.bucket
-  return setUpGetting(context, OBJECT, metaSubjects(name), (object) => metaSubject(name, object))
+  return setUpGetting(context, OBJECT, metaSubjectFilter(name), (object) =>
+    metaSubject(name, object),
+  )
 }
 
 /**

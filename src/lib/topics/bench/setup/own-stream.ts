@@ -14,7 +14,7 @@ export const isOwnStream = (config: StreamConfig): boolean =>
   OWN_STREAMS.includes(config.name) || isCreatedByBenchmark(config)
 
 /** Describes the setting of a plan that the server cannot change in an existing stream, if any. */
-export function findFixedSetting(
+export function findUnchangeableSetting(
   {stream, bucket}: BenchmarkSettings,
   existing: Pick<StreamConfig, 'storage' | 'persist_mode'>,
 ): string | undefined {

@@ -25,7 +25,7 @@ import {USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {DryRunContext} from './check-context.ts'
-import {findFixedSetting, isOwnStream, STREAM_DESCRIPTION} from './own-stream.ts'
+import {findUnchangeableSetting, isOwnStream, STREAM_DESCRIPTION} from './own-stream.ts'
 import {
   checkSubjectsReachStream,
   probeByRequest,
@@ -147,7 +147,7 @@ function toWantedConfig(
   const {name, storage, replicas, maxBytes, dedupWindow, persistAsync} = plan.stream
   // An update cannot turn asynchronous persistence off. So the stream keeps it, unless another
   // setting makes it necessary to create the stream again.
-  const staysAsync = existing?.persist_mode === 'async' && !findFixedSetting(plan, existing)
+  const staysAsync = existing?.persist_mode === 'async' && !findUnchangeableSetting(plan, existing)
   const isAsync = persistAsync || staysAsync
   const supports = (feature: Requirement) => listMissingFeatures(version, [feature]).length === 0
   return {
@@ -189,7 +189,7 @@ async function updateOwnStream(
 
   // A stream that is created again keeps only its subjects. An update keeps all other settings too,
   // and must not mark a stream of the user as one that benchmarks may delete.
-  const isCreatedAgain = findFixedSetting(plan, before) !== undefined
+  const isCreatedAgain = findUnchangeableSetting(plan, before) !== undefined
   const keptSettings = isCreatedAgain ? {} : {...before, ...wanted, description: before.description}
   return reconfigure(
     found,

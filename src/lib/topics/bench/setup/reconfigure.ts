@@ -15,7 +15,7 @@ import {withoutServerMetadata} from '#core/jetstream/config/metadata.ts'
 import {bytes, counted} from '#core/output/human.ts'
 import {type BenchmarkSettings, GIB, OWN_CONSUMER} from '../plan/plan.ts'
 import type {SetupContext} from '../workload/workload.ts'
-import {findFixedSetting, isCreatedByBenchmark} from './own-stream.ts'
+import {findUnchangeableSetting, isCreatedByBenchmark} from './own-stream.ts'
 
 /**
  * Marks the default size and replicas as open: they may be changed to fit the limits of the
@@ -47,7 +47,7 @@ export async function reconfigure(
 ): Promise<StreamInfo> {
   const {plan, api, announcement, reporter} = context
   const {config, state} = found
-  const unchangeableSetting = findFixedSetting(plan, config)
+  const unchangeableSetting = findUnchangeableSetting(plan, config)
   if (unchangeableSetting === undefined) {
     for (const limit of listLoweredLimits(found, wanted)) {
       reporter.inform(`Deleting the oldest messages of ${title} that exceed ${limit}`)

@@ -46,10 +46,10 @@ export async function readStoredRun(
   const recorder = new SubscriberRecorder()
   let largestSize = 0
   const message: Receiver['message'] = ({chunk, subjectStart, start, end}, {sequence, time}) => {
-    recorder.addDelivery({sequence, time, deliveries: 1})
+    recorder.addBySequence({sequence, time, deliveries: 1})
     largestSize = Math.max(largestSize, end - subjectStart)
     if (!isStamp(chunk, start, end, runHash)) return
-    recorder.addMessage(readPublisher(chunk, start), readIndex(chunk, start))
+    recorder.addByNumber(readPublisher(chunk, start), readIndex(chunk, start))
   }
 
   // Skip what was stored before the run, by the server's clock.

@@ -93,7 +93,7 @@ export class Acks {
 
     const {messages, ms} = MAX_UNCONFIRMED
     if (sequences.length >= messages || clock() - this.confirmationAskedAt > ms) {
-      this.send()
+      this.sendForConfirmation()
     } else {
       // A copy, because the buffer can be overwritten before the socket has taken these bytes.
       this.client.send(Buffer.from(buffer.subarray(sentEnd, bufferEnd)))
@@ -105,7 +105,7 @@ export class Acks {
    * Sends the new acknowledgements, and asks for a confirmation. If none is new, it repeats the
    * buffer, because only an acknowledgement can carry the reply subject.
    */
-  send(): void {
+  sendForConfirmation(): void {
     const {sequences, messageBytes, client, inbox} = this
     if (sequences.length === 0) return
 
@@ -150,7 +150,9 @@ export class Acks {
       batch.sentAt = now
       this.client.send(batch.operations)
     }
-    if (hasReconnected || now - this.confirmationAskedAt > RESEND_AFTER_MS) this.send()
+    if (hasReconnected || now - this.confirmationAskedAt > RESEND_AFTER_MS) {
+      this.sendForConfirmation()
+    }
   }
 
   get areConfirmed(): boolean {
@@ -159,13 +161,13 @@ export class Acks {
 
   /** Sends what is left, and resolves when everything is confirmed. */
   confirmAll(): Promise<void> {
-    this.send()
+    this.sendForConfirmation()
     if (this.areConfirmed) return Promise.resolve()
     return new Promise((resolve) => this.waiters.push(resolve))
   }
 
   /** Stops waiting for confirmations, at the end of a run. */
-  reset(): void {
+  stopWaiting(): void {
     this.awaitingConfirmation.clear()
     this.resolveWaiters()
   }

@@ -73,7 +73,7 @@ export function chooseStartWindow({run, connection}: BenchClient, direction: Dir
 export function countSendable(client: BenchClient, size: number, unanswered: number): number {
   const link = getLink(client.connection)
   // A message has left the link once it is answered, or once a PONG has confirmed its bytes.
-  const queued = Math.min(unanswered, Math.floor(link.unconfirmed / size))
+  const queued = Math.min(unanswered, Math.floor(link.unconfirmedBytes / size))
   const sendable = Math.ceil(chooseWindow(client, 'upload') / size) - queued
   if (sendable < 1 && !link.oldestPing) link.peer.ping()
   return sendable

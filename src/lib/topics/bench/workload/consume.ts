@@ -141,7 +141,7 @@ class Puller implements Workload, Receiver<void> {
     )
     this.inbox.openAnew()
     await withPeriodicCheck(check, this.pull(run))
-    this.acks.reset()
+    this.acks.stopWaiting()
   }
 
   private async pull(run: ClientRun): Promise<void> {
@@ -160,7 +160,7 @@ class Puller implements Workload, Receiver<void> {
     const {inbox, options, queue, mode} = this
     const {client, plan, pool} = options
     const {run} = client
-    if (!run || run.isOver || !inbox.canAsk) return
+    if (!run || run.isOver || !inbox.canRequest) return
 
     const maxHeld = this.countMaxHeld()
     const awaitingConfirmation = this.awaitsEachConfirmation && !this.acks.areConfirmed ? 1 : 0
@@ -177,7 +177,7 @@ class Puller implements Workload, Receiver<void> {
     }
 
     mode.fetchTimer?.begin()
-    const asked = inbox.ask(taken)
+    const asked = inbox.requestMessages(taken)
     pool.giveBack(taken - asked)
   }
 
@@ -310,12 +310,12 @@ class Puller implements Workload, Receiver<void> {
     if (this.mode.requestsEarly) {
       // The server reads in order, so a request behind the acknowledgements would wait for them.
       this.requestMore()
-      this.acks.send()
+      this.acks.sendForConfirmation()
       return
     }
 
     if (this.hasMoreMessagesSoon) this.acks.sendMostlyUnconfirmed()
-    else this.acks.send()
+    else this.acks.sendForConfirmation()
     if (this.inbox.expected === 0) {
       this.mode.fetchTimer?.end(this.options.client.currentRun, clock())
     }
@@ -350,7 +350,7 @@ class Puller implements Workload, Receiver<void> {
   private abandonRequests(pause = 0): void {
     const {pool, client} = this.options
     // The confirmation of a new leader would not cover what was sent to the old one.
-    this.acks.send()
+    this.acks.sendForConfirmation()
     pool.giveBack(this.inbox.expected)
     this.mode.fetchTimer?.cancel()
     this.inbox.openAnew(pause)

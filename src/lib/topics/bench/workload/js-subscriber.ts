@@ -91,7 +91,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     // The run was interrupted while the subscriber waited, so no delivery has ended its last pause.
     if (!recorder.isDrained) recorder.pauses.record(clock() - tally.started)
     inbox.close().catch(() => {})
-    this.acks.reset()
+    this.acks.stopWaiting()
   }
 
   /** Waits until the publishers are done, and the consumer has delivered all that they stored. */
@@ -168,10 +168,10 @@ export class StreamSubscriber implements Workload, Receiver<void> {
 
   private countDelivery({chunk, headersStart, start, end}: Frame, {tally}: ClientRun): void {
     const {delivery, recorder} = this
-    const isNewSequence = recorder.addDelivery(delivery)
+    const isNewSequence = recorder.addBySequence(delivery)
     if (!isStamp(chunk, start, end, this.runHash)) return
 
-    const isNewMessage = recorder.addMessage(readPublisher(chunk, start), readIndex(chunk, start))
+    const isNewMessage = recorder.addByNumber(readPublisher(chunk, start), readIndex(chunk, start))
     const isStoredTwice = !isNewMessage && isNewSequence
     const isReceivedAgain = !isNewMessage && !isNewSequence
     if (delivery.deliveries > 1 || isReceivedAgain) tally.redelivered++
@@ -193,7 +193,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const hadNewMessage = lastNewMessageAt === chunkTime
     // `pauses` has the times between new messages, so a redelivery does not end a pause.
     if (hadNewMessage) this.recorder.pauses.record(chunkTime - started)
-    this.acks.send()
+    this.acks.sendForConfirmation()
     this.inbox.noteActivity()
     this.requestMore()
   }
@@ -209,7 +209,9 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   private requestMore(): void {
     const {inbox} = this
     const {plan} = this.options
-    if (inbox.canAsk && inbox.expected <= plan.batch / 2) inbox.ask(plan.batch - inbox.expected)
+    if (inbox.canRequest && inbox.expected <= plan.batch / 2) {
+      inbox.requestMessages(plan.batch - inbox.expected)
+    }
   }
 
   /** Called periodically. Repeats the acknowledgements and requests that were lost. */

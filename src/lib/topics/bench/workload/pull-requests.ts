@@ -94,7 +94,7 @@ export class PullInbox {
     return sid === this.subscriptionId
   }
 
-  get canAsk(): boolean {
+  get canRequest(): boolean {
     return this.isOpen && this.options.client.isConnected && clock() >= this.pausedUntil
   }
 
@@ -107,7 +107,7 @@ export class PullInbox {
   }
 
   /** Requests messages. Returns their number, which the consumer can limit. */
-  ask(wanted: number): number {
+  requestMessages(wanted: number): number {
     const {plan, client} = this.options
     const limits = {
       wanted,

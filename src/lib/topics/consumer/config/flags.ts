@@ -24,7 +24,7 @@ import type {Field} from '#core/jetstream/config/fields.ts'
 import {refuseDelays, translateRate, translateStart} from './field-values.ts'
 
 // All limits accept -1. The API gets 0 instead where 0 is no limit or the default of the server.
-// The help explains -1 with the `meaning` of a flag, if that is not "no limit".
+// The help explains -1 with the `minusOneMeans` of a flag, if that is not "no limit".
 const limitKeepingMinusOne = numberLimit(-1)
 const limitWithMinusOneAsZero = numberLimit(0)
 
@@ -94,7 +94,7 @@ export const editableFlags = {
   target: textFlag('SUBJECT', 'Deliver subject, which makes it a push consumer'),
   wait: durationLimit({
     summary: 'Ack wait: redeliver messages not acknowledged within this time',
-    meaning: 'the server default',
+    minusOneMeans: 'the server default',
   }),
   'inactive-threshold': withFacts(
     durationNsFlag({
@@ -138,10 +138,10 @@ export const consumerFlags = {
   })(),
   ephemeral: Flags.boolean({summary: 'Create an ephemeral consumer, deleted when inactive'}),
   'flow-control': Flags.boolean({summary: 'Flow control of a push consumer; needs --heartbeat'}),
-  heartbeat: durationLimit({summary: 'Idle heartbeat of a push consumer', meaning: 'none'}),
+  heartbeat: durationLimit({summary: 'Idle heartbeat of a push consumer', minusOneMeans: 'none'}),
   'max-waiting': limitWithMinusOneAsZero({
     summary: 'Maximum number of waiting pull requests',
-    meaning: 'the server default',
+    minusOneMeans: 'the server default',
   }),
   pull: Flags.boolean({summary: 'Create a pull consumer'}),
   replay: Flags.string({

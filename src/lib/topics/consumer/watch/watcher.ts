@@ -151,7 +151,7 @@ export class ConsumerWatcher implements Recipient {
     let isForWatched = isDomainUnknown || domain === owner.domain
     // A local consumer is in our account, and one behind an imported API is in another account. In
     // another domain, our account can have another name, so accounts are not compared there.
-    if (isForWatched && (isLocal || isImported) && !api.isMinimal) {
+    if (isForWatched && (isLocal || isImported) && !api.hasMinimalRequests) {
       this.ownAccountHash ??= userInfo(api.connection).then(
         ({account}) => account && toServerHash(account),
       )

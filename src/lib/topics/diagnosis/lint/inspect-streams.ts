@@ -21,7 +21,7 @@ import {
   streamNames,
 } from '#core/jetstream/api/streams.ts'
 import {OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
-import {describeDown, listOfflinePeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {describeDown, listDownPeers} from '#core/jetstream/cluster/cluster-info.ts'
 import {findMirrorOrigin} from '#core/jetstream/health/mirror.ts'
 import {observeStreams} from '#core/jetstream/health/progress/observe.ts'
 import {createSample, type Sample} from '#core/jetstream/health/progress/sample.ts'
@@ -53,7 +53,7 @@ function separateSilent<T extends {cluster?: ClusterInfo | null}>(
 ) {
   const byName = new Map(listing.items.map((item) => [getName(item), item]))
   const silent = listUnreachable(listing).map(([name, reason]) => {
-    const down = listOfflinePeers(byName.get(name)?.cluster).map((peer) => peer.name)
+    const down = listDownPeers(byName.get(name)?.cluster).map((peer) => peer.name)
     const object = prefix + name
     if (down.length > 0) return {object, evidence: `is offline while ${describeDown(down)}`}
     if (Object.hasOwn(listing.offline, name)) {

@@ -170,7 +170,7 @@ const showSilence = ({name, silence}: Follower) =>
   silence === Infinity ? `${name} ever` : `${name} for ${duration(silence)}`
 
 /** A flag for the number that raises an alert; the Go client accepts -1 for none. */
-export const countLimit = (summary: string) => numberLimit(0)({summary, meaning: 'none'})
+export const countLimit = (summary: string) => numberLimit(0)({summary, minusOneMeans: 'none'})
 
 const NONE = '-1 for none'
 

@@ -1,7 +1,7 @@
 // This file declares the flags of `stream add`, `edit` and `copy`. `buildStream` applies their
 // values to the configuration of a stream. `withFacts` adds options that oclif does not have:
 // `spellings` maps other words to values, and `translate` can replace or refuse a flag as it was
-// typed. The `meaning` of a limit is what the help says about -1.
+// typed. The `minusOneMeans` of a limit is what the help says about -1.
 import {ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
@@ -11,7 +11,7 @@ import type {FlagFacts} from '#core/flags/facts.ts'
 import {
   countFlag,
   durationLimit,
-  durationOrDefault,
+  durationLimitKeepingMinusOne,
   emptyMeansNotGiven,
   Flags,
   type FlagValues,
@@ -113,9 +113,9 @@ export const streamFlags = {
   'max-msg-size': sizeLimitFlag({summary: 'Maximum size of a message'}),
   'max-msgs': countLimitFlag({summary: 'Maximum number of messages'}),
   'max-msgs-per-subject': countLimitFlag({summary: 'Maximum number of messages on each subject'}),
-  'dupe-window': durationOrDefault({
+  'dupe-window': durationLimitKeepingMinusOne({
     summary: 'Duplicate window: how long message IDs are tracked',
-    meaning: 'the server default',
+    minusOneMeans: 'the server default',
   }),
   mirror: textFlag(
     'STREAM',
@@ -134,7 +134,7 @@ export const streamFlags = {
   'allow-schedules': negatableFlag('Allow scheduled messages'),
   'subject-del-markers-ttl': durationLimit({
     summary: 'TTL of the delete markers stored when the last message of a subject expires',
-    meaning: 'no markers',
+    minusOneMeans: 'no markers',
   }),
   'transform-source': textOrNoneFlag('SUBJECT', 'Subject transform: subjects to transform'),
   'transform-destination': textOrNoneFlag(

@@ -5,7 +5,7 @@ import {matcher} from '#core/message/subject.ts'
 import type {Delivered, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {type LimitOptions, ReceptionLimits} from '../reception-limits.ts'
-import type {Details, MessageOrigin, MessageSink} from '../writers.ts'
+import type {MessageDetails, MessageOrigin, MessageSink} from '../writers.ts'
 
 /** Passes messages of a stream to a sink until a limit is reached or it is interrupted. */
 export class Intake implements Receiver {
@@ -25,7 +25,7 @@ export class Intake implements Receiver {
   /** One for each subject; empty unless a report or graph has to tell several subjects apart. */
   private readonly subjectMatchers: ((subject: string) => boolean)[]
   /** Reused for all messages. */
-  private readonly details: Required<Details>
+  private readonly details: Required<MessageDetails>
 
   /** @param subjects subscriptions that reports distinguish */
   constructor(

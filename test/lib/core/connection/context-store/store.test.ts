@@ -22,10 +22,10 @@ import {
   contextPath,
   displayPath,
   listContexts,
-  previousContext,
+  previousContextName,
   readContext,
   readSelectedContext,
-  selectedContext,
+  selectedContextName,
 } from '#core/connection/context-store/store.ts'
 import {
   removeContext,
@@ -223,12 +223,12 @@ describe('reading', () => {
     expect(listContexts()).toEqual({contexts: [], broken: []})
     vi.stubEnv('HOME', join(home, 'file'))
     writeFileSync(join(home, 'file'), '')
-    expect([contextNames(), selectedContext(), previousContext(), readSelectedContext()]).toEqual([
-      [],
-      undefined,
-      undefined,
-      undefined,
-    ])
+    expect([
+      contextNames(),
+      selectedContextName(),
+      previousContextName(),
+      readSelectedContext(),
+    ]).toEqual([[], undefined, undefined, undefined])
   })
 })
 
@@ -265,15 +265,15 @@ describe('selection', () => {
     await save('two')
     await selectContext('one')
     expect(readFileSync(join(home, '.config/nats/context.txt'), 'utf8')).toBe('one')
-    expect(previousContext()).toBeUndefined()
+    expect(previousContextName()).toBeUndefined()
     await selectContext('two')
     await selectContext('two')
-    expect([selectedContext(), previousContext()]).toEqual(['two', 'one'])
+    expect([selectedContextName(), previousContextName()]).toEqual(['two', 'one'])
     expect(readFileSync(join(home, '.config/nats/previous-context.txt'), 'utf8')).toBe('one')
     expect(statSync(join(home, '.config/nats/context.txt')).mode & 0o777).toBe(0o600)
 
     expect(await unselectContext()).toBe('two')
-    expect([selectedContext(), previousContext()]).toEqual([undefined, 'two'])
+    expect([selectedContextName(), previousContextName()]).toEqual([undefined, 'two'])
     expect(await unselectContext()).toBeUndefined()
   })
 
@@ -281,7 +281,7 @@ describe('selection', () => {
     await save('one')
     await selectContext('one')
     await expect(selectContext('nope')).rejects.toMatchObject({exitCode: 3})
-    expect([selectedContext(), previousContext()]).toEqual(['one', undefined])
+    expect([selectedContextName(), previousContextName()]).toEqual(['one', undefined])
   })
 
   test('of a deleted context is an error, and remains', async () => {
@@ -293,7 +293,7 @@ describe('selection', () => {
       hint: expect.stringContaining('nats context unselect'),
       exitCode: 3,
     })
-    expect(selectedContext()).toBe('one')
+    expect(selectedContextName()).toBe('one')
   })
 
   test('of an invalid name is an error with the same hint', () => {
@@ -311,7 +311,7 @@ describe('selection', () => {
     await selectContext('one')
     expect(await removeContext('two')).toEqual({unselected: false})
     expect(await removeContext('one')).toEqual({unselected: true})
-    expect(selectedContext()).toBeUndefined()
+    expect(selectedContextName()).toBeUndefined()
     await expect(removeContext('one')).rejects.toMatchObject({exitCode: 3})
   })
 

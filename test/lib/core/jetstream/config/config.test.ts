@@ -13,9 +13,9 @@ import {
   listDifferences,
   listInvalidFields,
   listRequiredFeatures,
+  listUnknownFields,
   renderDifferences,
   toApiValues,
-  unknownFields,
 } from '#core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '#core/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
@@ -331,19 +331,19 @@ test('unknownFields finds unknown fields at any depth', () => {
     sources: [{name: 'B', filter: 'x'}],
   }
 
-  expect(unknownFields(config, STREAM_FIELDS)).toEqual([
+  expect(listUnknownFields(config, STREAM_FIELDS)).toEqual([
     'max_msg',
     'placement.foo',
     'sources[0].filter',
   ])
   expect(
-    unknownFields({metadata: {any: 'x'}, mirror: {external: {api: 'x'}}}, STREAM_FIELDS),
+    listUnknownFields({metadata: {any: 'x'}, mirror: {external: {api: 'x'}}}, STREAM_FIELDS),
   ).toEqual([])
 })
 
 test('unknownFields also finds the names of members of all objects', () => {
   const config = {constructor: 1, placement: {toString: 1}}
-  expect(unknownFields(config, STREAM_FIELDS)).toEqual(['constructor', 'placement.toString'])
+  expect(listUnknownFields(config, STREAM_FIELDS)).toEqual(['constructor', 'placement.toString'])
 })
 
 test('a stream with an empty list of sources has its name as its subject', () => {

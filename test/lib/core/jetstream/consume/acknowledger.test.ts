@@ -33,9 +33,9 @@ test('a batch that is confirmed twice does not end the wait for the next one', a
   })
   await nc.flush()
 
-  const acknowledger = new Acknowledger(connection, {kind: '+ACK', isRequested: true})
+  const acknowledger = new Acknowledger(connection, {kind: '+ACK', acksOnceWritten: true})
   for (const reply of ['first', 'second']) {
-    acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0})
+    acknowledger.sendWhenRead({replies: [reply], written: undefined, outputEnd: 0, pending: 0})
   }
 
   let isConfirmed = false
@@ -55,8 +55,8 @@ test('"no responders" confirms nothing', async () => {
   })
   onTestFinished(() => closeConnection(connection))
 
-  const acknowledger = new Acknowledger(connection, {kind: '+ACK', isRequested: true})
-  acknowledger.sendWhenRead({replies: ['nobody'], taken: undefined, end: 0, pending: 0})
+  const acknowledger = new Acknowledger(connection, {kind: '+ACK', acksOnceWritten: true})
+  acknowledger.sendWhenRead({replies: ['nobody'], written: undefined, outputEnd: 0, pending: 0})
   // The response arrives before the second PONG.
   const answered = connection.flush().then(() => connection.flush())
   await expect(

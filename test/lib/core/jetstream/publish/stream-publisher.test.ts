@@ -39,7 +39,7 @@ test('after a failure, the recovery of a held message is not started again and a
     {
       onStored: ignore,
       onRefused: ignore,
-      onBatchEnd() {
+      afterAnswers() {
         calls++
         // An endless loop would block this process. A message that never gets an answer ends it.
         if (calls === MAX_CALLS) {

@@ -52,8 +52,8 @@ test('with alternating publishers and restarting sequences, records stay small a
         continue
       }
 
-      subscriber.addDelivery({sequence, deliveries: 1, time: ++time})
-      subscriber.addMessage(client, number)
+      subscriber.addBySequence({sequence, deliveries: 1, time: ++time})
+      subscriber.addByNumber(client, number)
     }
   }
 
@@ -72,7 +72,7 @@ test('unanswered and refused messages are not lost, and late ones are out of ord
   publisher.acknowledge(0, 2)
   publisher.refuse(2)
   const subscriber = new SubscriberRecorder()
-  for (const number of [1, 0, 0, 3]) subscriber.addMessage(0, number)
+  for (const number of [1, 0, 0, 3]) subscriber.addByNumber(0, number)
   subscriber.isDrained = true
 
   expect(check([publisher, subscriber])).toMatchObject({

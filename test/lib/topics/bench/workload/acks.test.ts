@@ -29,7 +29,7 @@ function acknowledgeThree() {
   }
 
   add(1)
-  acks.send()
+  acks.sendForConfirmation()
   const chunk = Buffer.from('inbox.1')
   const end = chunk.length
   replies.message({chunk, subjectStart: 0, subjectEnd: end, headersStart: end, start: end} as Frame)

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {findFixedSetting} from '../../setup/own-stream.ts'
+import {findUnchangeableSetting} from '../../setup/own-stream.ts'
 import type {PlanJob, PlanStage} from './read.ts'
 
 /**
@@ -33,7 +33,8 @@ function isConflict(earlier: PlanJob, later: PlanJob): boolean {
   const storage = stream?.storage ?? bucket?.storage
   const persist_mode = stream?.persistAsync ? 'async' : undefined
   return (
-    storage !== undefined && findFixedSetting(later.plan, {storage, persist_mode}) !== undefined
+    storage !== undefined &&
+    findUnchangeableSetting(later.plan, {storage, persist_mode}) !== undefined
   )
 }
 

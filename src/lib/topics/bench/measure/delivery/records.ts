@@ -165,7 +165,7 @@ export class SubscriberRecorder {
   }
 
   /** Records a message by its sequence. Returns false if that was delivered before. */
-  addDelivery({sequence, deliveries, time: storedAt}: Delivered): boolean {
+  addBySequence({sequence, deliveries, time: storedAt}: Delivered): boolean {
     if (storedAt > this.newestStoredAt) {
       this.newestStoredAt = storedAt
       // The newest message so far has an old sequence, so the stream has restarted its sequences.
@@ -187,7 +187,7 @@ export class SubscriberRecorder {
   }
 
   /** Records a message by its number. Returns false if it arrived before, with any sequence. */
-  addMessage(publisher: number, number: number): boolean {
+  addByNumber(publisher: number, number: number): boolean {
     let numbers = this.numbersByPublisher.get(publisher)
     if (!numbers) {
       numbers = new RangeSet()

@@ -61,9 +61,9 @@ const LABEL_GAP = 8
 const EPSILON = 1e-9
 
 /** The number of colours. Higher indexes repeat them, with dashed lines. */
-export const COLORS = 8
+export const COLOR_COUNT = 8
 
-const getColorClass = (color: number) => `c${color % COLORS}`
+const getColorClass = (color: number) => `c${color % COLOR_COUNT}`
 
 export function drawChart(chart: Chart, {width, height}: Size): Markup {
   const {id, x, y, lines, markers = [], goal, tips = []} = chart
@@ -78,7 +78,7 @@ export function drawChart(chart: Chart, {width, height}: Size): Markup {
 
   return html`<svg viewBox="0 0 ${width} ${height}" role="img" aria-labelledby="${id}-t ${id}-d">
 <title id="${id}-t">${chart.title}</title><desc id="${id}-d">${chart.description}</desc>
-${gridLines}${renderAxisMarks(x, toX, bottom, right)}
+${gridLines}${drawHorizontalTicks(x, toX, bottom, right)}
 ${lines.map((line) => drawLine(line, toX, toY, bottom))}
 ${markers.map((marker) => drawMarker(marker, toX, toY))}
 ${goal && drawGoal(goal, toY, right)}
@@ -87,7 +87,7 @@ ${tips.map((tip) => drawTip(tip, toX, toY, {width, height}))}
 }
 
 /** The ticks of the horizontal axis, without labels that would overlap. */
-export function renderAxisMarks(
+export function drawHorizontalTicks(
   {ticks}: ChartAxis,
   toX: Scale,
   bottom: number,
@@ -128,7 +128,7 @@ function drawLine(
     isFilled &&
     start &&
     html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(toX(start[0]))}Z"/>`
-  const style = `${isFaint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}${isDotted ? ' dotted' : ''}`
+  const style = `${isFaint ? ' faint' : ''}${color >= COLOR_COUNT ? ' dashed' : ''}${isDotted ? ' dotted' : ''}`
   return html`${area}<path class="line ${getColorClass(color)}${style}" d="${path}"/>`
 }
 

@@ -251,7 +251,7 @@ export function splitAtGaps(values: (number | null)[], interval: number): Point[
 }
 
 /** P50 and P99 of the steps of --find-rate; undefined if no step has them. */
-export function stepChart(shown: ShownResult[]): Markup | undefined {
+export function latencyByRateChart(shown: ShownResult[]): Markup | undefined {
   const lines = shown.flatMap(({result: {steps = []}, label, color}) =>
     PERCENTILES.map(({name, title, isDotted}) => {
       const markers = steps.flatMap((step): ChartMarker[] => {
@@ -306,7 +306,7 @@ export const describeOutcome = ({passed, limit}: RateStep): string =>
   passed ? 'passed' : `failed${limit ? `: ${limit.reason}` : ''}`
 
 /** Latency by percentile; undefined if no latencies were measured. */
-export function latencyChart(shown: ShownResult[]): Markup | undefined {
+export function latencyPercentileChart(shown: ShownResult[]): Markup | undefined {
   const curves = createCurves(
     shown,
     (run) => (run.latency ? percentilePoints(run.latency) : []),

@@ -3,7 +3,7 @@ import type {DeliveryCheck} from '../../measure/delivery/check.ts'
 import {findLongestPause, type Pause} from '../../measure/delivery/pauses.ts'
 import type {Run} from '../../result/result.ts'
 import {describePause, listDeliveryRows} from '../delivery.ts'
-import {COLORS, renderAxisMarks, timeAxis} from './chart.ts'
+import {COLOR_COUNT, drawHorizontalTicks, timeAxis} from './chart.ts'
 import type {ShownResult} from './charts.ts'
 import {html, type Markup, px} from './markup.ts'
 
@@ -54,7 +54,7 @@ function drawPauses(
   const drawBar = (pause: Pause, y: number) => {
     const from = left(pause.start / 1000)
     const length = Math.max(MIN_BAR_WIDTH, left((pause.start + pause.duration) / 1000) - from)
-    return html`<rect class="pause c${color % COLORS}" x="${px(from)}" y="${y}" width="${px(length)}" height="${BAR_HEIGHT}"><title>${describePause(pause)}</title></rect>`
+    return html`<rect class="pause c${color % COLOR_COUNT}" x="${px(from)}" y="${y}" width="${px(length)}" height="${BAR_HEIGHT}"><title>${describePause(pause)}</title></rect>`
   }
 
   const drawn = lanes.map(({name, pauses}, i) => {
@@ -62,5 +62,5 @@ function drawPauses(
     const longest = findLongestPause(pauses)
     return html`<text x="${MARGIN}" y="${y - 6}">${name}${longest && `: longest ${describePause(longest)}`}</text><rect class="lane" x="${MARGIN}" y="${y}" width="${right - MARGIN}" height="${BAR_HEIGHT}"/>${pauses.map((pause) => drawBar(pause, y))}`
   })
-  return html`<svg viewBox="0 0 ${width} ${bottom + AXIS_HEIGHT}" role="img" aria-label="Pauses over time">${drawn}${renderAxisMarks(axis, left, bottom, right)}</svg>`
+  return html`<svg viewBox="0 0 ${width} ${bottom + AXIS_HEIGHT}" role="img" aria-label="Pauses over time">${drawn}${drawHorizontalTicks(axis, left, bottom, right)}</svg>`
 }

@@ -1,6 +1,6 @@
 import {counted, formatNumber} from '#core/output/human.ts'
 import {checkAssertionsOf, parseAssertion} from '../../result/assertions.ts'
-import {FAILURES, formatAmount, summarizeFigure} from '../../result/figures.ts'
+import {FAILED_MESSAGE_COUNTS, formatAmount, summarizeFigure} from '../../result/figures.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 import {describeLimit} from '../search.ts'
 import type {ShownResult} from './charts.ts'
@@ -42,7 +42,7 @@ function assertionsCard(checked: Checked[], where = ''): Markup | undefined {
 /** The messages that failed in all runs; undefined if there are none. */
 export function failuresCard(shown: ShownResult[]): Markup | undefined {
   const items = shown.flatMap(({result, label}) => {
-    const counts = FAILURES.flatMap((name) => {
+    const counts = FAILED_MESSAGE_COUNTS.flatMap((name) => {
       const count = summarizeFigure(result, name)?.value
       if (!count) return []
       return name === 'errors'

@@ -9,8 +9,14 @@ import {kinds} from '../../kinds/index.ts'
 import type {BenchmarkResult, ComparisonFindings} from '../../result/result.ts'
 import {type LabelledResult, medianRun} from '../../result/selection.ts'
 import {isSwept} from '../sweep.ts'
-import {COLORS} from './chart.ts'
-import {latencyChart, latencyTimeChart, rateChart, type ShownResult, stepChart} from './charts.ts'
+import {COLOR_COUNT} from './chart.ts'
+import {
+  latencyByRateChart,
+  latencyPercentileChart,
+  latencyTimeChart,
+  rateChart,
+  type ShownResult,
+} from './charts.ts'
 import {deliveryCard} from './delivery.ts'
 import {assertionCards, failuresCard, highestRateCard} from './findings.ts'
 import {html, type Markup, STYLE} from './markup.ts'
@@ -103,7 +109,7 @@ function stepsCard(shown: ShownResult[]): Markup | undefined {
 
   const isOnlyResult = shown.length === 1
   const charted = withSteps.filter(({result}) => isOnlyResult || !isSwept(result))
-  const chart = stepChart(charted)
+  const chart = latencyByRateChart(charted)
   const markers = html`<li>● passed</li><li>✕ failed</li>`
   const tables = withSteps.map((entry) => stepTable(entry, isOnlyResult))
   if (charted.length === 0) return html`<section class="card"><h2>Steps</h2>${tables}</section>`
@@ -124,7 +130,7 @@ const FEW_INTERVALS = 5
 
 function chartCards(shown: ShownResult[]): Markup {
   const rateLines = rateChart(shown)
-  const latencyLines = latencyChart(shown)
+  const latencyLines = latencyPercentileChart(shown)
   const runs = shown.flatMap(({result}) => result.runs)
   const isShort = runs.every(({timeline}) => timeline.messages.length <= FEW_INTERVALS)
   const latencyKinds = [...new Set(runs.flatMap(({latency}) => latency?.of ?? []))]
@@ -155,7 +161,7 @@ function legend(shown: ShownResult[]): Markup | undefined {
 }
 
 const colorKey = ({label, color}: ShownResult) =>
-  html`<li><span class="c${color % COLORS}"><span class="key"></span></span>${label}</li>`
+  html`<li><span class="c${color % COLOR_COUNT}"><span class="key"></span></span>${label}</li>`
 
 const percentileLegend = (resultsWithColorKey: ShownResult[], moreKeys?: Markup) =>
   html`<ul class="legend">${resultsWithColorKey.map(colorKey)}<li><span class="key"></span>P99</li><li><span class="key dotted"></span>P50</li>${moreKeys}</ul>`

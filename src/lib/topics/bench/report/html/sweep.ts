@@ -10,7 +10,7 @@ import {
   type Sweep,
   toSweepTable,
 } from '../sweep.ts'
-import {COLORS} from './chart.ts'
+import {COLOR_COUNT} from './chart.ts'
 import type {ShownResult} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 import {table} from './tables.ts'
@@ -36,21 +36,21 @@ function drawBars(sweep: Sweep, files: string[]): Markup {
   const most = maxOfList(listResults(sweep).map(readRate), 1)
   const fields = listFields(sweep)
 
-  const rows = sweep.rows.map(({values, results}) => {
+  const rows = sweep.rows.map(({values, resultsByFile}) => {
     const label = fields.flatMap((field) =>
       values.has(field) ? `${field}=${values.get(field)}` : [],
     )
-    const bars = results.map((result, i) => {
+    const bars = resultsByFile.map((result, i) => {
       if (!result) return undefined
       const rate = readRate(result)
-      return html`<div class="c${i % COLORS}"><span class="bar" style="width:${((70 * rate) / most).toFixed(1)}%"></span>${formatCell('rate', rate)}/s</div>`
+      return html`<div class="c${i % COLOR_COUNT}"><span class="bar" style="width:${((70 * rate) / most).toFixed(1)}%"></span>${formatCell('rate', rate)}/s</div>`
     })
     return html`<dt>${label.join(' ')}</dt><dd>${bars}</dd>`
   })
 
   const keys = files.map(
     (file, i) =>
-      html`<li><span class="c${i % COLORS}"><span class="key"></span></span>${file}</li>`,
+      html`<li><span class="c${i % COLOR_COUNT}"><span class="key"></span></span>${file}</li>`,
   )
   return html`${files.length > 1 && html`<ul class="legend">${keys}</ul>`}<dl class="bars">${rows}</dl>`
 }

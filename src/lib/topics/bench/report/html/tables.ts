@@ -7,7 +7,7 @@ import {bytes, counted, formatNumber} from '#core/output/human.ts'
 import type {Totals} from '../../measure/tally.ts'
 import {
   createPercentileReader,
-  FAILURES,
+  FAILED_MESSAGE_COUNTS,
   type FigureName,
   formatCell,
   getFigure,
@@ -19,7 +19,7 @@ import {formatLatency, formatRate} from '../../result/format.ts'
 import type {BenchmarkResult, Environment, Run} from '../../result/result.ts'
 import {medianRun, selectColumns} from '../../result/selection.ts'
 import {listGroups} from '../text.ts'
-import {COLORS} from './chart.ts'
+import {COLOR_COUNT} from './chart.ts'
 import {describeOutcome, type ShownResult} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 
@@ -40,7 +40,7 @@ const FAULTS_BY_SEVERITY: FigureName[] = [
 ]
 const RESULT_COLUMNS: FigureName[] = [
   ...(['rate', 'byte_rate', 'p50', 'p90', 'p99', 'p999', 'max'] as const),
-  ...([...FAILURES, 'duplicates', 'redelivered', 'backlog'] as const),
+  ...([...FAILED_MESSAGE_COUNTS, 'duplicates', 'redelivered', 'backlog'] as const),
   ...(['out_of_order', 'unknown', 'ack_pause', 'delivery_pause'] as const),
 ]
 const CLIENT_COLUMNS: FigureName[] = [
@@ -50,7 +50,7 @@ const CLIENT_COLUMNS: FigureName[] = [
   'seconds',
   'p50',
   'p99',
-  ...FAILURES,
+  ...FAILED_MESSAGE_COUNTS,
   'duplicates',
 ]
 
@@ -282,7 +282,7 @@ export function resultTable(shown: ShownResult[]): Markup {
   // `lost` is always shown, to tell a loss of 0 from one that was not measured.
   const columns = RESULT_COLUMNS.filter((name) => name === 'lost' || measured.includes(name))
   const rows = shown.map(({result, label, color, base: baseResult}) => [
-    html`<span class="c${color % COLORS}"><span class="key"></span></span>${label}`,
+    html`<span class="c${color % COLOR_COUNT}"><span class="key"></span></span>${label}`,
     ...columns.map((name) => {
       if (isUnmeasuredLoss(result, name)) return NOT_MEASURED
 

@@ -15,7 +15,7 @@ import type {Routes} from '#core/jetstream/loss/routes.ts'
 import {listSubjects} from '#core/jetstream/read/subjects.ts'
 import {encodeHeaders, parseHeaders} from '#core/message/headers.ts'
 import {counted} from '#core/output/human.ts'
-import {metaSubjects} from '#topics/object/meta.ts'
+import {metaSubjectFilter} from '#topics/object/meta.ts'
 import type {BenchmarkPlan} from '../../kinds/index.ts'
 import {OWN_CONSUMER} from '../../plan/plan.ts'
 import {isOwnStream} from '../../setup/own-stream.ts'
@@ -75,7 +75,7 @@ async function estimateOverwritten(
   const isOverwritten = (name: string) => /^(0|[1-9]\d*)$/.test(name) && Number(name) < nameCount
   const lastToken = (subject: string) => subject.slice(subject.lastIndexOf('.') + 1)
   if (config.name.startsWith(OBJECT.prefix)) {
-    const objects = await listSubjects(api, info, metaSubjects(bucket))
+    const objects = await listSubjects(api, info, metaSubjectFilter(bucket))
     const {length} = objects.filter(({name}) =>
       isOverwritten(Buffer.from(lastToken(name), 'base64url').toString()),
     )

@@ -18,7 +18,7 @@ import type {Routes} from '#core/jetstream/loss/routes.ts'
 import {counted} from '#core/output/human.ts'
 import {type Notice, toWarning} from '#core/output/reporter.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
-import {findFixedSetting, isCreatedByBenchmark, isOwnStream} from '../../setup/own-stream.ts'
+import {findUnchangeableSetting, isCreatedByBenchmark, isOwnStream} from '../../setup/own-stream.ts'
 
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
 const MAX_WAIT_MS = 500
@@ -118,7 +118,7 @@ async function findEffects(
   const isFromBenchmark = info && isCreatedByBenchmark(info.config)
   // --find-rate purges the stream before each step.
   const isPurged = plan.stream?.purge || plan.bucket?.purge || (plan.findRate && isFromBenchmark)
-  const isCreatedAgain = isFromBenchmark && findFixedSetting(plan, info.config) !== undefined
+  const isCreatedAgain = isFromBenchmark && findUnchangeableSetting(plan, info.config) !== undefined
 
   const storing = await findStoringStreams(api, plan)
   const losses = await api.safetyCheck((api) => forecastClientLosses(api, plan, info, storing))
