@@ -108,7 +108,8 @@ describe('withLock', () => {
   })
 })
 
-test('replaceFile never replaces a device', () => {
+// As root, a failure would replace /dev/null of the machine. .ci/run uses another user.
+test.skipIf(process.getuid?.() === 0)('replaceFile never replaces a device', () => {
   const path = join(folder, 'link')
   symlinkSync('/dev/null', path)
   replaceFile(path, 'text')
