@@ -10,7 +10,7 @@ import {
 import {deleteConsumer} from '#core/jetstream/api/destructive/requests.ts'
 import {pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
 import {forecastDeletedConsumers} from '#core/jetstream/loss/forecast.ts'
-import {checkSame, describeExistence, inspectForRemoval} from '#core/jetstream/loss/remove.ts'
+import {checkSame, existsOrUnknown, inspectForRemoval} from '#core/jetstream/loss/remove.ts'
 import {counted} from '#core/output/human.ts'
 import {renderConsumers} from '#topics/consumer/table.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
@@ -80,8 +80,8 @@ export default class ConsumerRm extends BulkCommand {
     const forecasts = [forecastDeletedConsumers(stream, parent, 1)]
     const status = infoOrOffline === 'offline' ? ' (offline, position unknown)' : ''
     const effect = `delete Consumer ${stream} > ${consumer}${status}`
-    // `describeExistence` relies on the request of `readConsumer`, and sends none of its own.
-    const change = {effect, forecasts, isChange: describeExistence(api, stream, consumer)}
+    // `existsOrUnknown` relies on the request of `readConsumer`, and sends none of its own.
+    const change = {effect, forecasts, isChange: existsOrUnknown(api, stream, consumer)}
     return this.changeOne(change, this.createRemovalStep(api, stream, consumer, shown), flags)
   }
 

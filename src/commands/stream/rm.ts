@@ -10,8 +10,8 @@ import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {forecastDeletedStream} from '#core/jetstream/loss/forecast.ts'
 import {
-  describeExistence,
   describeStreamContent,
+  existsOrUnknown,
   inspectForRemoval,
   removeStream,
 } from '#core/jetstream/loss/remove.ts'
@@ -86,7 +86,7 @@ export default class StreamRm extends BulkCommand {
     }
 
     return this.changeOne(
-      {effect, streams: [stream], forecasts, isChange: describeExistence(api, stream)},
+      {effect, streams: [stream], forecasts, isChange: existsOrUnknown(api, stream)},
       this.createRemovalStep(stream, info, remove),
       flags,
     )

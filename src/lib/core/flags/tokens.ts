@@ -98,7 +98,7 @@ export function readToken(words: string[], flags: Flags, at = 0, word = words[at
   if (!hasEquals) return attached ? {...token, rest: `-${attached}`} : token
 
   const isTrue = readBoolean(value)
-  // Scripts may rely on oclif, which takes the value of a switch for the next word.
+  // Scripts may rely on oclif, which treats the value of a switch as a separate word.
   return isTrue === undefined
     ? {...token, value, rest: value}
     : setSwitch({...token, value}, isTrue)

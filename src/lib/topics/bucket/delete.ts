@@ -6,8 +6,8 @@ import {isLeaderless} from '#core/jetstream/api/stream-state.ts'
 import {type BucketKind, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {
-  describeExistence,
   describeStreamContent,
+  existsOrUnknown,
   inspectForRemoval,
   removeStream,
 } from '#core/jetstream/loss/remove.ts'
@@ -42,7 +42,7 @@ export async function deleteBucket(
   reportForecasts(copierForecasts, reporter)
   const effect = `delete bucket ${bucket}${contentSuffix}`
   const result = {bucket, deleted: true, messages: shown?.state.messages}
-  if (flags['dry-run']) return changes.preview(effect, result, describeExistence(api, stream))
+  if (flags['dry-run']) return changes.preview(effect, result, existsOrUnknown(api, stream))
 
   const isUnreadable = isDown || (shown && isLeaderless(shown))
   // Without a question of its own, `confirmLoss` asks `Really EFFECT?`, unless --force is given.

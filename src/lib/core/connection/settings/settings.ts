@@ -12,7 +12,7 @@ import {parseServers} from './servers.ts'
 export type SettingSource = {
   from: 'flag' | 'environment' | 'context' | 'default'
   name: string
-  /** The key in the context file, if it is not the usual one: `nsc` can give the servers. */
+  /** The key in the context file, if it is not the usual one. */
   key?: string
 }
 export type Setting<T = string> = {value: T; source: SettingSource}

@@ -57,7 +57,7 @@ async function isNameReserved(api: JetStreamApi, name: string): Promise<boolean>
  * answered that request, if only with "offline". `unknown` if it was refused, omitted or
  * unanswered.
  */
-export function describeExistence(api: JetStreamApi, stream: string, consumer?: string) {
+export function existsOrUnknown(api: JetStreamApi, stream: string, consumer?: string) {
   const subject = consumer ? `CONSUMER.INFO.${stream}.${consumer}` : `STREAM.INFO.${stream}`
   return api.permissions.hasAnswered(`${api.prefix}.${subject}`) || ('unknown' as const)
 }

@@ -150,8 +150,8 @@ class BatchAttempt {
     this.messages.beginBatch(run.share.first + finishedBefore)
 
     while (this.sentInBatch < this.batchSize && !this.isDecided) {
-      const isOnSchedule = pace && !run.isOver
-      const dueCount = isOnSchedule ? pace.countDue() - finishedBefore - this.sentInBatch : Infinity
+      const isPaced = pace && !run.isOver
+      const dueCount = isPaced ? pace.countDue() - finishedBefore - this.sentInBatch : Infinity
       if (run.isOver) {
         if (this.sentInBatch === 0) return {outcome: 'again', count: 0}
         // Make the next message the commit.

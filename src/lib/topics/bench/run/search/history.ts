@@ -51,5 +51,5 @@ export const hasPassed = ({outcome}: FinishedStep): boolean => outcome.passed
 export const hasFailed = ({outcome}: FinishedStep): boolean => !outcome.passed
 
 /** Whether a step has kept up with its rate, and has failed only because of an assertion. */
-export const hasOnlyBrokenAssertion = ({outcome}: FinishedStep): boolean =>
+export const failedOnlyByAssertion = ({outcome}: FinishedStep): boolean =>
   outcome.limit?.by === 'assertion' && !outcome.overloaded

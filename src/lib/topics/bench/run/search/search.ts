@@ -19,8 +19,8 @@ import {maxOfList} from '#core/base/integers.ts'
 import type {RateLimit, RateRange, RateStep} from '../../result/result.ts'
 import {
   type FinishedStep,
+  failedOnlyByAssertion,
   hasFailed,
-  hasOnlyBrokenAssertion,
   type PlannedStep,
   SearchHistory,
 } from './history.ts'
@@ -116,9 +116,9 @@ function chooseDescent(history: SearchHistory, upper: FinishedStep): number {
 }
 
 function failsAtAnyRate(history: SearchHistory, upper: FinishedStep): boolean {
-  const alike = history.listLatestByRate().filter(hasOnlyBrokenAssertion)
-  const highestRate = maxOfList(alike.map(({rate}) => rate))
-  return hasOnlyBrokenAssertion(upper) && highestRate >= ANY_RATE_FACTOR * upper.rate
+  const assertionFailures = history.listLatestByRate().filter(failedOnlyByAssertion)
+  const highestRate = maxOfList(assertionFailures.map(({rate}) => rate))
+  return failedOnlyByAssertion(upper) && highestRate >= ANY_RATE_FACTOR * upper.rate
 }
 
 function narrow(history: SearchHistory, lower: FinishedStep, upper: FinishedStep): PlannedStep {

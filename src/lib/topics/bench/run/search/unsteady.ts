@@ -2,8 +2,8 @@ import {maxOfList, minOfList} from '#core/base/integers.ts'
 import type {RateRange} from '../../result/result.ts'
 import {
   type FinishedStep,
+  failedOnlyByAssertion,
   hasFailed,
-  hasOnlyBrokenAssertion,
   hasPassed,
   type SearchHistory,
 } from './history.ts'
@@ -49,10 +49,10 @@ function listContradictions(steps: FinishedStep[]): FinishedStep[] {
 
 /** The steps that, like `upper`, have only broken an assertion, and were not clearly slower. */
 function listEquallySlow(history: SearchHistory, upper: FinishedStep): FinishedStep[] {
-  if (!hasOnlyBrokenAssertion(upper)) return []
+  if (!failedOnlyByAssertion(upper)) return []
   const maxP99 = EQUAL_LATENCY * (upper.outcome.p99 ?? 0)
   return history
     .listLatestByRate()
-    .filter(hasOnlyBrokenAssertion)
+    .filter(failedOnlyByAssertion)
     .filter(({outcome}) => (outcome.p99 ?? Infinity) < maxP99)
 }
