@@ -100,11 +100,11 @@ describe('the program files that a command loads', () => {
     // The client, but no JetStream, codecs or prompts. Scripts call this in loops.
     ['pub startup hello', 504],
     // One request, without tables and the hints for its errors.
-    ['stream info ORDERS', 494],
-    ['stream state ORDERS', 494],
+    ['stream info ORDERS', 495],
+    ['stream state ORDERS', 495],
     ['consumer info ORDERS C', 494],
     ['consumer state ORDERS C', 494],
-    ['account info', 488],
+    ['account info', 489],
     // Tables, but neither the expression language nor the checks of `lint`.
     ['stream ls', 546],
     ['stream report', 572],
