@@ -56,100 +56,107 @@ type RecoveryOptions<T extends Outgoing> = {
  * 3. Refuse what is not safe to send again.
  * 4. Send the oldest message alone. If it is answered, send the rest. Otherwise pause, and repeat.
  */
-export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) {
-  const {
-    api,
-    inFlight,
-    streams,
-    condition,
-    mayRetry,
-    outOfOrder,
-    isConnected,
-    publish,
-    reportStored,
-    refuse,
-  } = options
-
-  let isRunning = false
+export class Recovery<T extends Outgoing> {
+  isRunning = false
+  private readonly options: RecoveryOptions<T>
   /** The `performance.now()` after which all held messages are refused. */
-  let deadline = 0
+  private deadline = 0
 
-  async function run(): Promise<void> {
-    isRunning = true
+  constructor(options: RecoveryOptions<T>) {
+    this.options = options
+  }
+
+  async run(): Promise<void> {
+    const {api, inFlight, streams} = this.options
+    this.isRunning = true
     streams.forgetStreams()
-    restartTimeLimit()
+    this.restartTimeLimit()
 
     try {
       const [oldest] = inFlight
       const reason = 'messages are sent again if the connection or the stream recovers'
-      await explainIfLate(api.connection, reason, resendAll(), oldest?.firstSent)
+      await explainIfLate(api.connection, reason, this.resendAll(), oldest?.firstSent)
     } finally {
-      isRunning = false
+      this.isRunning = false
     }
   }
 
   /** Restarts the time limit: at the start, after progress, and after a reconnect. */
-  function restartTimeLimit(): void {
-    const hasStream = hasStoredAny() || streams.isCertain
-    deadline = performance.now() + (hasStream ? Math.max(api.timeout, ELECTION_MS) : api.timeout)
+  restartTimeLimit(): void {
+    const {api, streams} = this.options
+    const hasStream = this.hasStoredAny() || streams.isCertain
+    this.deadline =
+      performance.now() + (hasStream ? Math.max(api.timeout, ELECTION_MS) : api.timeout)
   }
 
-  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: the order of these steps is the rule
-  async function resendAll(): Promise<void> {
+  private async resendAll(): Promise<void> {
+    const {inFlight, condition, outOfOrder, isConnected} = this.options
     for (let pause = MIN_PAUSE_MS; inFlight.size > 0; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
-      await condition.until(isConnected, deadline - performance.now())
-      await findSupersededInStream()
-      await refuseUnsafe()
+      await condition.until(isConnected, this.deadline - performance.now())
+      await this.findSupersededInStream()
+      await this.refuseUnsafe()
       const [oldest] = inFlight
       if (!oldest) return
 
-      const isOldestHandled = await resendOrRefuse(oldest)
-      const isOldestAnswered = isOldestHandled && (await waitForAnswer(oldest))
+      const isOldestHandled = await this.resendOrRefuse(oldest)
+      const isOldestAnswered = isOldestHandled && (await this.waitForAnswer(oldest))
       if (isOldestAnswered) {
-        restartTimeLimit()
+        this.restartTimeLimit()
         pause = MIN_PAUSE_MS
         const [next] = inFlight
 
         // Send the messages one by one: if a new leader loses acknowledgements again, no later
         // message is stored before them.
-        if (next?.unknownOutcomeError && !outOfOrder && hasTimeForOneByOne()) continue
+        if (next?.unknownOutcomeError && !outOfOrder && this.hasTimeForOneByOne()) continue
         for (const message of inFlight) {
-          const isHandled = await resendOrRefuse(message)
+          const isHandled = await this.resendOrRefuse(message)
           if (!isHandled) break
         }
         return
       }
 
-      await pauseFor(pause)
+      await this.pauseFor(pause)
     }
   }
 
   /** Unlike a timer, it rejects when the publisher fails. */
-  const pauseFor = (ms: number) => condition.until(() => false, ms)
+  private pauseFor(ms: number) {
+    return this.options.condition.until(() => false, ms)
+  }
 
   /** From far away, a round trip for each message would outlast the duplicate window. */
-  const hasTimeForOneByOne = () =>
-    inFlight.size * getLink(api.connection).roundTrip <= ONE_BY_ONE_MS
+  private hasTimeForOneByOne(): boolean {
+    const {api, inFlight} = this.options
+    return inFlight.size * getLink(api.connection).roundTrip <= ONE_BY_ONE_MS
+  }
 
-  const hasStoredAny = () => inFlight.lastStoredNumber > 0
-  const isConnectedAndInTime = () => isConnected() && performance.now() < deadline
+  private hasStoredAny(): boolean {
+    return this.options.inFlight.lastStoredNumber > 0
+  }
+
+  private isConnectedAndInTime(): boolean {
+    return this.options.isConnected() && performance.now() < this.deadline
+  }
 
   /**
    * Whether sending a message again would store it after a later one, and that is not allowed. With
    * `isIdInProcess` it would only be reported as a duplicate.
    */
-  const isSuperseded = ({number, isIdInProcess}: InFlightMessage<T>) =>
-    number < inFlight.lastStoredNumber && !outOfOrder && !isIdInProcess
+  private isSuperseded({number, isIdInProcess}: InFlightMessage<T>): boolean {
+    const {inFlight, outOfOrder} = this.options
+    return number < inFlight.lastStoredNumber && !outOfOrder && !isIdInProcess
+  }
 
   /**
    * Looks in the streams for superseded messages: a new leader does not acknowledge what the old
    * one stored.
    */
-  async function findSupersededInStream(): Promise<void> {
+  private async findSupersededInStream(): Promise<void> {
+    const {api, inFlight, reportStored} = this.options
     // They can only lie between the last message before those in flight and the highest sequence.
     for (const [stream, {beforeInFlight, highest}] of inFlight.sequencesByStream) {
       const candidates = [...inFlight].flatMap((message) =>
-        message.unknownOutcomeError && message.id && isSuperseded(message)
+        message.unknownOutcomeError && message.id && this.isSuperseded(message)
           ? [{id: message.id, message}]
           : [],
       )
@@ -157,7 +164,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 
       const ids = new Set(candidates.map(({id}) => id))
       const range = {after: beforeInFlight, before: highest}
-      const found = await findIds(api, stream, range, ids, isConnectedAndInTime)
+      const found = await findIds(api, stream, range, ids, () => this.isConnectedAndInTime())
       for (const {id, message} of candidates) {
         const ack = found.get(id)
         if (ack && inFlight.has(message)) reportStored(message, ack)
@@ -167,8 +174,9 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 
   /** Refuses what must not be sent again, or everything when there is no time left. */
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one decision, with all its cases
-  async function refuseUnsafe(): Promise<void> {
-    const mayContinue = isConnectedAndInTime()
+  private async refuseUnsafe(): Promise<void> {
+    const {api, inFlight, streams, mayRetry, refuse} = this.options
+    const mayContinue = this.isConnectedAndInTime()
     // All overdue messages get the same error, so that they are reported as one range. It is
     // created anew, so that the time in its text includes the recovery.
     let sharedTimeoutError: AckTimeoutError | undefined
@@ -178,7 +186,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
         message.unknownOutcomeError = sharedTimeoutError
       }
       const {unknownOutcomeError, id, notStoredError} = message
-      const wouldReorder = isSuperseded(message)
+      const wouldReorder = this.isSuperseded(message)
       const mayDuplicate = unknownOutcomeError && !id
       if (mayContinue && mayRetry() && !wouldReorder && !mayDuplicate) continue
 
@@ -191,7 +199,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
             : unknownOutcomeError,
         )
       } else {
-        const probablyExists = hasStoredAny()
+        const probablyExists = this.hasStoredAny()
         const stream = mayContinue
           ? await streams.find(message.item.subject, probablyExists)
           : undefined
@@ -209,7 +217,8 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * Waits until a message that was sent again, alone, is answered or held. Returns whether it was
    * answered.
    */
-  async function waitForAnswer(message: InFlightMessage<T>): Promise<boolean> {
+  private async waitForAnswer(message: InFlightMessage<T>): Promise<boolean> {
+    const {inFlight, condition} = this.options
     await condition.until(() => message.isHeld || !inFlight.has(message))
     return !message.isHeld
   }
@@ -218,8 +227,9 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * Sends a message again, or refuses it if it has no stream or could be stored twice. Returns
    * false if neither is possible yet.
    */
-  async function resendOrRefuse(message: InFlightMessage<T>): Promise<boolean> {
-    const probablyExists = hasStoredAny()
+  private async resendOrRefuse(message: InFlightMessage<T>): Promise<boolean> {
+    const {api, inFlight, streams, isConnected, publish, refuse} = this.options
+    const probablyExists = this.hasStoredAny()
     const stream = await streams.find(message.item.subject, probablyExists)
     // A late answer can arrive during the search.
     if (!inFlight.has(message)) return true
@@ -246,8 +256,6 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 
     return true
   }
-
-  return {run, restartTimeLimit, isRunning: () => isRunning}
 }
 
 /**

@@ -26,7 +26,7 @@ import {
   UnknownOutcomeError,
   withSubject,
 } from './outcome.ts'
-import {createRecovery} from './recovery.ts'
+import {Recovery} from './recovery.ts'
 import {createStreamLookup, type StreamLookup, type SubjectStream} from './stream-lookup.ts'
 
 const TICK_MS = 50
@@ -83,7 +83,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   /** Chooses among the answers of several domains. Without it, the first answer counts. */
   private readonly intended: IntendedStream | undefined
   private readonly condition = new PublishCondition()
-  private readonly recovery: ReturnType<typeof createRecovery>
+  private readonly recovery: Recovery<T>
   private readonly cleanups: (() => void)[] = []
   private isConnected = true
   private isPingScheduled = false
@@ -104,7 +104,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.intended = getIntendedStream(api, options.isInDomain)
 
     const {retry = () => true, outOfOrder = false} = options
-    this.recovery = createRecovery({
+    this.recovery = new Recovery({
       api,
       inFlight: this.inFlight,
       streams: this.streams,
@@ -142,7 +142,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     return (
       this.inFlight.full ||
       this.inFlight.heldCount > 0 ||
-      this.recovery.isRunning() ||
+      this.recovery.isRunning ||
       !this.isConnected ||
       this.isAwaitingPong
     )
@@ -374,7 +374,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
     const isAllHeld = inFlight.heldCount > 0 && inFlight.heldCount === inFlight.size
     // After `condition` has failed, each recovery would end at once, and its end start the next.
-    if (isAllHeld && !recovery.isRunning() && !this.condition.hasFailed) {
+    if (isAllHeld && !recovery.isRunning && !this.condition.hasFailed) {
       const end = () => this.afterChange()
       recovery.run().then(end, end)
     }

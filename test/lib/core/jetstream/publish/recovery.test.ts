@@ -2,7 +2,7 @@ import {expect, onTestFinished, test} from 'vitest'
 import {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {PublishCondition} from '#core/jetstream/publish/condition.ts'
 import {InFlight, type InFlightMessage} from '#core/jetstream/publish/in-flight.ts'
-import {createRecovery} from '#core/jetstream/publish/recovery.ts'
+import {Recovery} from '#core/jetstream/publish/recovery.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import {connectAsCommand} from '#support/servers/connection.ts'
 import {startServer} from '#support/servers/server.ts'
@@ -25,7 +25,7 @@ test('a message is not sent again if the connection is lost during the search fo
 
   const reportStored = (message: InFlightMessage<Outgoing>) =>
     inFlight.markStored(message, undefined)
-  const recovery = createRecovery({
+  const recovery = new Recovery({
     api: new JetStreamApi(connection, {timeout: 5000}),
     inFlight,
     condition,
