@@ -34,5 +34,5 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
   setUp: async (context) => (await import('../setup/read.ts')).setUpBatchGetting(context),
   requiredFacts: ['first', 'last', 'messages', 'direct', 'gaps'],
   findRateAlternative: 'js pubsub',
-  workload: async (options) => (await import('../workload/get.ts')).getInBatches(options),
+  workload: async (options) => new (await import('../workload/get.ts')).BatchGetter(options),
 }

@@ -8,11 +8,12 @@ import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import type {StoredMessage} from '#core/jetstream/read/stored-message.ts'
 import {readDigits, type Vary, writePadded} from '#core/wire/frames.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
 import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
 import {clock, sleep, waitExactly} from '../measure/clock.ts'
 import {chooseWindow} from './bandwidth.ts'
-import type {ClientRun} from './client.ts'
+import type {BenchClient, ClientRun} from './client.ts'
 import {Exchange, isNoResponders, type ReplyVerdict} from './exchange.ts'
 import type {FrameTemplate, Layout} from './templates.ts'
 import {
@@ -119,6 +120,7 @@ const readSequence = ({headers}: Frame): number => {
 
 const RETRY_DELAY_MS = 250
 
+type BatchOptions = WorkloadOptions<'stream' | 'batch'>
 /** Where the next batch starts, and how many matching messages the stream has from there. */
 type BatchEnd = {nextSequence: number; remaining: number}
 /** `again` means that the batch has to be requested again. */
@@ -128,13 +130,13 @@ type BatchOutcome = BatchEnd | 'again'
  * `bench js get batch`: batched direct gets (ADR-31), one at a time. Only complete batches count,
  * because a batch that is interrupted by a reconnect is requested again.
  */
-export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | 'batch'>): Workload {
-  const {first, messages: storedMessages} = facts as GetFacts
-  const {api, connection} = client
-  const [filter = '>'] = plan.consumer?.filter ?? []
-
+export class BatchGetter implements Workload, Receiver<void> {
+  private readonly plan: BatchOptions['plan']
+  private readonly client: BenchClient
+  private readonly facts: GetFacts
+  private readonly inbox: string
   /** The current request. `requestBatch` sets all fields, and its responses update the counts. */
-  const request = {
+  private readonly request = {
     /** Ends the reply subject, so that responses to earlier requests can be ignored. */
     number: 0,
     receivedMessages: 0,
@@ -144,46 +146,93 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
     end(_outcome: BatchOutcome): void {},
   }
 
-  const inbox = client.receiveReplies({
-    message(frame) {
-      const {chunk, subjectStart, subjectEnd} = frame
-      if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== request.number) return
+  constructor({plan, client, facts}: BatchOptions) {
+    this.plan = plan
+    this.client = client
+    this.facts = facts as GetFacts
+    this.inbox = client.receiveReplies(this)
+  }
 
-      const reply = readDirectReply(frame)
-      if ('bytes' in reply) {
-        request.receivedMessages++
-        request.receivedBytes += reply.bytes
-        return
+  async work(run: ClientRun): Promise<void> {
+    const {client, request} = this
+    const {api, connection} = client
+    const check = onlyWhileConnected(client, (hasReconnected) => {
+      const isLate = isOverdue(connection, clock() - request.lastActivityAt, api.timeout)
+      if (isLate && !hasReconnected) checkLiveness(connection)
+      if (isLate || hasReconnected) request.end('again')
+    })
+
+    run.cancelled.addEventListener('abort', () => request.end('again'), {once: true})
+    if (this.facts.messages > 0) await withPeriodicCheck(check, this.getAll(run))
+  }
+
+  message(frame: Frame): void {
+    const {request, inbox} = this
+    const {chunk, subjectStart, subjectEnd} = frame
+    if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== request.number) return
+
+    const reply = readDirectReply(frame)
+    if ('bytes' in reply) {
+      request.receivedMessages++
+      request.receivedBytes += reply.bytes
+    } else {
+      this.endBatch(reply, frame.headers.toString('latin1'))
+    }
+  }
+
+  chunk(): void {
+    this.request.lastActivityAt = clock()
+    this.client.run?.tally.showPartialProgress(this.request.receivedMessages / this.plan.batch)
+  }
+
+  private endBatch({status, description}: Status, headers: string): void {
+    const {request, client} = this
+    const readNumberHeader = (name: string) =>
+      Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
+
+    if (status === STATUS_END_OF_BATCH) {
+      request.end({
+        nextSequence: readNumberHeader('Last-Sequence') + 1,
+        remaining: readNumberHeader('Num-Pending'),
+      })
+    } else if (status === STATUS_NOT_FOUND) {
+      // No message is left, so `nextSequence` is not used.
+      request.end({nextSequence: 0, remaining: 0})
+    } else if (status === STATUS_NO_RESPONDERS) {
+      request.end('again')
+    } else {
+      client.fail(
+        new CliError(`the stream rejected a batched direct get: ${description} (${status})`),
+      )
+    }
+  }
+
+  private async getAll(run: ClientRun): Promise<void> {
+    const {plan, client, facts} = this
+    const {share, tally, signal} = run
+    let nextSequence = facts.first + (share.first % facts.messages)
+    while (tally.messages < share.count && !signal.aborted) {
+      const requestedAt = clock()
+      const outcome = client.isConnected
+        ? await this.requestBatch(nextSequence, Math.min(plan.batch, share.count - tally.messages))
+        : 'again'
+
+      if (outcome === 'again') {
+        if (signal.aborted) return
+        tally.retries++
+        await sleep(RETRY_DELAY_MS, signal)
+        continue
       }
 
-      const {status, description} = reply
-      const headers = frame.headers.toString('latin1')
-      const readNumberHeader = (name: string) =>
-        Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
+      nextSequence = this.countBatch(run, outcome, requestedAt)
+      if (plan.sleep) await waitExactly(plan.sleep, signal)
+    }
+  }
 
-      if (status === STATUS_END_OF_BATCH) {
-        request.end({
-          nextSequence: readNumberHeader('Last-Sequence') + 1,
-          remaining: readNumberHeader('Num-Pending'),
-        })
-      } else if (status === STATUS_NOT_FOUND) {
-        // No message is left, so `nextSequence` is not used.
-        request.end({nextSequence: 0, remaining: 0})
-      } else if (status === STATUS_NO_RESPONDERS) {
-        request.end('again')
-      } else {
-        client.fail(
-          new CliError(`the stream rejected a batched direct get: ${description} (${status})`),
-        )
-      }
-    },
-    chunk() {
-      request.lastActivityAt = clock()
-      client.run?.tally.showPartialProgress(request.receivedMessages / plan.batch)
-    },
-  })
-
-  function requestBatch(seq: number, batch: number): Promise<BatchOutcome> {
+  private requestBatch(seq: number, batch: number): Promise<BatchOutcome> {
+    const {plan, client, request} = this
+    const {api, connection} = client
+    const [filter = '>'] = plan.consumer?.filter ?? []
     const body = {seq, next_by_subj: filter, batch, max_bytes: chooseWindow(client, 'download')}
     request.number++
     request.receivedMessages = 0
@@ -196,17 +245,18 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
 
     return new Promise((resolve) => {
       request.end = resolve
-      const reply = `${inbox}.${request.number}`
+      const reply = `${this.inbox}.${request.number}`
       connection.publish(`${api.prefix}.DIRECT.GET.${plan.stream.name}`, toJson(body), {reply})
     })
   }
 
   /** Returns the sequence at which the next batch starts. */
-  function countBatch(
+  private countBatch(
     {share, tally}: ClientRun,
     {nextSequence, remaining}: BatchEnd,
     requestedAt: number,
   ): number {
+    const {request} = this
     tally.addMessages(request.receivedMessages, request.receivedBytes)
     // A batch can have fewer messages than were requested.
     tally.sent = tally.messages
@@ -215,41 +265,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
     if (remaining !== 0 || tally.messages >= share.count) return nextSequence
     const isEndless = share.count === Infinity
     if (!isEndless) throw new CliError('the stream has no more messages')
-    return first
-  }
-
-  async function getAll(run: ClientRun): Promise<void> {
-    const {share, tally, signal} = run
-    let nextSequence = first + (share.first % storedMessages)
-    while (tally.messages < share.count && !signal.aborted) {
-      const requestedAt = clock()
-      const outcome = client.isConnected
-        ? await requestBatch(nextSequence, Math.min(plan.batch, share.count - tally.messages))
-        : 'again'
-
-      if (outcome === 'again') {
-        if (signal.aborted) return
-        tally.retries++
-        await sleep(RETRY_DELAY_MS, signal)
-        continue
-      }
-
-      nextSequence = countBatch(run, outcome, requestedAt)
-      if (plan.sleep) await waitExactly(plan.sleep, signal)
-    }
-  }
-
-  return {
-    async work(run) {
-      const check = onlyWhileConnected(client, (hasReconnected) => {
-        const isLate = isOverdue(connection, clock() - request.lastActivityAt, api.timeout)
-        if (isLate && !hasReconnected) checkLiveness(connection)
-        if (isLate || hasReconnected) request.end('again')
-      })
-
-      run.cancelled.addEventListener('abort', () => request.end('again'), {once: true})
-      if (storedMessages > 0) await withPeriodicCheck(check, getAll(run))
-    },
+    return this.facts.first
   }
 }
 
