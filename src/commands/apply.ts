@@ -1,3 +1,8 @@
+// `apply` reads files into wanted fields (`readManifests`), applies these to the configuration on
+// the server (`planChanges`), and performs the differences in the order of their dependencies
+// (`applyChanges`). An asset is a stream, consumer or key, and a change is what has to be done to
+// one asset.
+
 import {CliError, Exit, ExitCode} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -74,9 +79,10 @@ export default class Apply extends NatsCommand {
     const planned = await planChanges(api, wanted, {...flags, reporter: this.reporter})
     const needsRecreate = (change: Change) =>
       change.action === 'recreate' && !change.forbidden && !flags.recreate
-    const possible = planned.filter((change) => !needsRecreate(change))
-    const refused = planned.filter(needsRecreate)
-    if (flags['dry-run']) await predictProblems(api, possible)
+    // These include changes that are forbidden or have a problem, which `applyChanges` skips.
+    const toApply = planned.filter((change) => !needsRecreate(change))
+    const lackingRecreate = planned.filter(needsRecreate)
+    if (flags['dry-run']) await predictProblems(api, toApply)
 
     const preview = {changes: planned.map(toRecord), dry_run: flags['dry-run']}
     if (planned.length === 0) {
@@ -86,27 +92,33 @@ export default class Apply extends NatsCommand {
 
     this.changes.showOnStdout(await renderPlan(planned, this.connections))
     if (flags['dry-run']) {
-      const failing = refused.length + possible.filter((one) => one.forbidden || one.problem).length
+      const failing =
+        lackingRecreate.length + toApply.filter((one) => one.forbidden || one.problem).length
       if (failing === 0) throw new Exit(ExitCode.Different, preview)
       throw new CliError(
         `${formatNumber(failing)} of ${counted(planned.length, 'change')} would not be applied`,
         {
           exitCode: ExitCode.Partial,
-          hint: refused.length > 0 ? NEEDS_RECREATE : undefined,
+          hint: lackingRecreate.length > 0 ? NEEDS_RECREATE : undefined,
           result: preview,
         },
       )
     }
 
-    const changes = counted(planned.length, 'change')
+    const countedChanges = counted(planned.length, 'change')
     const streams = planned.map(({stream}) => stream)
-    const plan = {effect: `apply ${changes}`, question: `Apply ${changes}?`, streams, flag: '--yes'}
-    const announcement = await this.changes.confirmLoss(plan, {force: flags.yes})
-    await this.confirmLosses(possible, flags['allow-delete'])
+    const confirmation = {
+      effect: `apply ${countedChanges}`,
+      question: `Apply ${countedChanges}?`,
+      streams,
+      flag: '--yes',
+    }
+    const announcement = await this.changes.confirmLoss(confirmation, {force: flags.yes})
+    await this.confirmLosses(toApply, flags['allow-delete'])
 
     this.interruption.grace = GRACE_MS
     const {interrupt} = this
-    const outcomes = await applyChanges(api, possible, {
+    const outcomes = await applyChanges(api, toApply, {
       announcement,
       interrupt,
       report: (outcome) => this.report(outcome),
@@ -120,7 +132,7 @@ export default class Apply extends NatsCommand {
           error,
           deleted,
         })),
-        ...refused.map((change) => ({
+        ...lackingRecreate.map((change) => ({
           ...toRecord(change),
           status: 'skipped' as const,
           error: 'needs --recreate',
@@ -128,13 +140,15 @@ export default class Apply extends NatsCommand {
       ],
     }
 
-    const open = outcomes.filter(({status}) => status !== 'done')
-    const count = refused.length + open.length
+    const unfinished = outcomes.filter(({status}) => status !== 'done')
+    const count = lackingRecreate.length + unfinished.length
     if (count === 0) return result
 
     const hints = [
-      refused.length > 0 ? NEEDS_RECREATE : '',
-      open.some(({isTemporary}) => isTemporary) ? 'run the command again to complete them' : '',
+      lackingRecreate.length > 0 ? NEEDS_RECREATE : '',
+      unfinished.some(({isTemporary}) => isTemporary)
+        ? 'run the command again to complete them'
+        : '',
     ]
     const notApplied = `${formatNumber(count)} of ${counted(planned.length, 'change')} not applied`
 
@@ -153,14 +167,15 @@ export default class Apply extends NatsCommand {
     )
 
     // Name all missing flags at once, instead of one in each run.
-    const missing = [
+    const missingFlags = [
       ...new Set(losses.map(({stream}) => shellLine`--allow-delete ${stream}`)),
     ].join(' ')
     for (const change of losses) {
+      // A change is both an operation and its loss. The first description is that of the messages.
       await this.changes.confirm(
         `${formatAssetTitle(change)}: ${describeLoss(change, change)[0]}. Continue?`,
         {},
-        {flag: missing},
+        {flag: missingFlags},
       )
     }
   }

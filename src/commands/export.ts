@@ -7,8 +7,8 @@ import {writeReport} from '#core/os/output-file.ts'
 import {describeUnknown} from '#topics/apply/export/essential.ts'
 import {chooseExportFormat, splitIntoFiles} from '#topics/apply/export/export-files.ts'
 import {
+  createProtectionFinder,
   describeRemoved,
-  keepProtection,
   type ReplacedFile,
   readReplaced,
   readWritten,
@@ -61,7 +61,7 @@ export default class Export extends NatsCommand {
     const replaced =
       output === undefined ? [] : readReplaced([...files.keys()].map((name) => join(output, name)))
 
-    const options = {prefix: api.prefix, findProtection: keepProtection(replaced)}
+    const options = {prefix: api.prefix, findProtection: createProtectionFinder(replaced)}
     const format = chooseExportFormat(flags.format ?? 'nats', all, this.reporter, options)
 
     for (const warning of found.flatMap(describeUnknown)) this.warn(warning)

@@ -11,10 +11,7 @@ import {fitToModel} from '#core/system-api/conform.ts'
 import {encodedHeaders, inboxPrefix} from '#core/wire/internals.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
 
-/**
- * In a dry run, missing reports count as lost after this many times the time that the previous ones
- * took.
- */
+/** A probe waits for the next report this many times as long as the previous ones took together. */
 const SILENCE_FACTOR = 10
 const MIN_SILENCE_MS = 300
 
@@ -54,10 +51,10 @@ export async function traceMessage(
     },
   })
 
-  /** A dry run delivers no message, and stops early if reports are missing. */
-  const send = async (isDryRun: boolean): Promise<Hop[]> => {
+  /** A probe delivers no message, and stops early if reports are missing. */
+  const send = async (isProbe: boolean): Promise<Hop[]> => {
     count++
-    const only: HeaderList = deliver && !isDryRun ? [] : [['Nats-Trace-Only', 'true']]
+    const only: HeaderList = deliver && !isProbe ? [] : [['Nats-Trace-Only', 'true']]
     const block = encodeHeaders([...headers, ['Nats-Trace-Dest', `${inbox}.${count}`], ...only])
     started = performance.now()
     const hops: Hop[] = []
@@ -70,7 +67,7 @@ export async function traceMessage(
         hops.push(hop)
         cancel()
         const elapsed = performance.now() - started
-        const silence = isDryRun ? Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * elapsed) : timeout
+        const silence = isProbe ? Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * elapsed) : timeout
         if (isComplete(hops)) {
           end()
         } else {
@@ -89,7 +86,7 @@ export async function traceMessage(
   }
 
   try {
-    // The dry run comes first, because a server behind a gateway may not know our subscription yet,
+    // The probe comes first, because a server behind a gateway may not know our subscription yet,
     // and its first report would be lost.
     let hops = await send(true)
     if (hops.length > 0 && (deliver || !isComplete(hops))) hops = await send(false)
@@ -248,16 +245,16 @@ export function toRoute(subject: string, delivered: boolean, hops: Hop[]) {
     /** Number of clients and streams. */
     recipients: good.filter((step) => step.type !== 'egress' || !step.hop).length,
     /** Servers and accounts without a report. */
-    untraced: hops.flatMap((hop) => untraced(hop, hops)),
+    untraced: hops.flatMap((hop) => listUntraced(hop, hops)),
     /** Number of sent messages by the kind of recipient. */
     egress,
     hops,
   }
 }
 
-const untraced = (hop: Hop, hops: Hop[]): string[] =>
+const listUntraced = (hop: Hop, hops: Hop[]): string[] =>
   hop.steps.flatMap((step) => {
-    if (isBoundary(step, hop)) return [`account ${step.account}`]
+    if (entersUntracedAccount(step, hop)) return [`account ${step.account}`]
     if (step.type !== 'egress' || !step.hop) return []
     const isTooOld = /does not support message tracing/.test(step.error ?? '')
     const isLost = step.error ? isTooOld : !hops.some(({hop}) => hop === step.hop)
@@ -266,9 +263,9 @@ const untraced = (hop: Hop, hops: Hop[]): string[] =>
 
 /**
  * Whether another account received the message and did not report it, without `allow_trace` or
- * subscribers.
+ * subscribers. A JetStream step has no account, so it may be the report of that account.
  */
-function isBoundary(
+function entersUntracedAccount(
   step: Step,
   {steps}: Hop,
 ): step is Extract<Step, {type: 'stream export' | 'service import'}> {
@@ -299,7 +296,8 @@ function renderHop(hop: Hop, hops: Hop[], timestamps: boolean, cluster = ''): st
   const where = server.cluster === cluster ? '' : ` cluster:${quote(server.cluster)}`
   const head = `${stamp(hop.time)}${formatConnection(from)}${where} server:${quote(server.name)} version:${quote(server.version)}`
   const goesOn = steps.some(
-    (step) => step.type === 'egress' || step.type === 'jetstream' || isBoundary(step, hop),
+    (step) =>
+      step.type === 'egress' || step.type === 'jetstream' || entersUntracedAccount(step, hop),
   )
   const failure = error || (goesOn ? undefined : 'No active interest')
 
@@ -347,7 +345,7 @@ function renderStep(step: Step, hop: Hop): string[] {
   const {account, to} = step
   const isExport = step.type === 'stream export'
   const line = `    ${isExport ? 'Stream Export' : 'Service Import'} account:${quote(account)} subject:${quote(to)}${end}`
-  if (!isBoundary(step, hop)) return [line]
+  if (!entersUntracedAccount(step, hop)) return [line]
 
   const why = isExport
     ? 'its import has no allow_trace'

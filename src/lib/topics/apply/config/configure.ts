@@ -53,7 +53,7 @@ export function configure(
     }
   }
 
-  return before ? withEqual(before, config, getAssetFields(asset)) : config
+  return before ? keepEquivalentValues(before, config, getAssetFields(asset)) : config
 }
 
 function changedStream(
@@ -65,9 +65,13 @@ function changedStream(
   const isDetached = before?.mirror && !config.mirror
   if (isDetached) config.subjects ??= defaults.subjects
 
-  // The default of the server is to detect no duplicates.
-  const isOpen = changes.duplicate_window === undefined && !isZero(config.sources)
-  if (isOpen && ('duplicate_window' in changes || needsDefaultWindow(config, before))) {
+  // With sources, the default of the server is to detect no duplicates. A window that is in
+  // `changes` but undefined was reset with null in the file.
+  const hasSourcesButNoWindow = changes.duplicate_window === undefined && !isZero(config.sources)
+  if (
+    hasSourcesButNoWindow &&
+    ('duplicate_window' in changes || needsDefaultWindow(config, before))
+  ) {
     config.duplicate_window = defaultDuplicateWindow(config)
   }
 
@@ -78,13 +82,15 @@ function changedStream(
  * Keeps the values on the server where the new ones mean the same, because servers compare some
  * values as text. That also keeps the fields of newer servers, which a file cannot have.
  */
-function withEqual(before: Json, config: Json, fields: Fields): Json {
-  const known = (one: Json) => withoutUnknownFields(one, fields)
-  const differing = listDifferences(known(before), known(config), fields).map(
-    ({field}) => field.split('.', 1)[0],
-  )
-  const kept = Object.entries(before).filter(([name]) => !differing.includes(name))
-  return {...config, ...Object.fromEntries(kept)}
+function keepEquivalentValues(before: Json, config: Json, fields: Fields): Json {
+  const withoutUnknown = (one: Json) => withoutUnknownFields(one, fields)
+  const differingNames = listDifferences(
+    withoutUnknown(before),
+    withoutUnknown(config),
+    fields,
+  ).map(({field}) => field.split('.', 1)[0])
+  const equivalent = Object.entries(before).filter(([name]) => !differingNames.includes(name))
+  return {...config, ...Object.fromEntries(equivalent)}
 }
 
 /** Applies the fields of a later file to those of an earlier file. */
@@ -128,27 +134,28 @@ export function bucketFields(
     fault(`history: must be from 1 to ${MAX_HISTORY} but is ${history}`)
   }
 
-  const isBucket = ({name}: Origin) => !name.startsWith(KV.prefix)
+  // A name with the prefix is already that of a stream.
+  const hasBucketName = ({name}: Origin) => !name.startsWith(KV.prefix)
   const toKeysSubject = (bucket: string) => `$KV.${bucket}.>`
-  const named = (origin: Origin) =>
-    isBucket(origin) ? {...origin, name: KV.prefix + origin.name} : origin
+  const withStreamName = (origin: Origin) =>
+    hasBucketName(origin) ? {...origin, name: KV.prefix + origin.name} : origin
 
-  const transforms = (source: Origin) =>
-    isBucket(source) && {
+  const keyTransform = (source: Origin) =>
+    hasBucketName(source) && {
       subject_transforms: [
         {src: toKeysSubject(source.name), dest: toKeysSubject(stream.slice(KV.prefix.length))},
       ],
     }
 
-  // For the controller, a source with its own transforms names a stream.
-  const toSource = (source: Origin) =>
+  // In a manifest for Kubernetes, a source with its own transforms names a stream.
+  const toStreamSource = (source: Origin) =>
     isManifest && source.subject_transforms?.length
       ? source
-      : {...transforms(source), ...named(source)}
+      : {...keyTransform(source), ...withStreamName(source)}
 
   return {
     ...config,
-    ...(mirror && {mirror: named(mirror)}),
-    ...(sources && {sources: sources.map(toSource)}),
+    ...(mirror && {mirror: withStreamName(mirror)}),
+    ...(sources && {sources: sources.map(toStreamSource)}),
   }
 }

@@ -1,3 +1,7 @@
+// `export` finds the fewest fields that give the same configuration when they are applied. These
+// essential fields are those that differ from the defaults, and those that `configure` would
+// otherwise derive differently from the other fields.
+
 import {isObject, type Json} from '#core/base/json.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {withoutPastPause} from '#core/jetstream/config/consumer-fields.ts'
@@ -13,62 +17,62 @@ import type {StoredAsset} from './stored.ts'
 type Options = {
   /** The configuration of the stream of a consumer. */
   stream?: StreamConfig
-  /** Fields that readers of the format add if they are missing. */
-  implied?: Json
-  /** The configuration of a new stream or consumer, without `implied`. */
-  fresh?: Json
+  /** The values that the file format gives to missing fields. They override `programDefaults`. */
+  formatDefaults?: Json
+  /** The configuration that the program which reads the file creates if no field is given. */
+  programDefaults?: Json
 }
 
-/**
- * The fields that differ from those of a new stream or consumer, without its name: `configure`
- * creates the same configuration from them and from `implied`.
- */
-export function essential(asset: Asset, config: Json, options: Options = {}): Json {
-  const {stream, implied = {}, fresh = newConfig(asset, config)} = options
+/** The essential fields of a stream or consumer, without its name. */
+export function findEssentialFields(asset: Asset, config: Json, options: Options = {}): Json {
+  const {stream, formatDefaults = {}, programDefaults = newConfig(asset, config)} = options
   const fields = getAssetFields(asset)
   const {[APPLY_SET_KEY]: _, [PREVENT_DELETE]: __, ...metadata} = ownMetadata(config)
 
-  const whole: Json = {...withoutPastPause(config), metadata}
-  const defaults: Json = {...fresh, ...implied}
-  const isUsual = (name: string) => {
-    const usual = defaults[name] ?? (fields[name] && unsetValue(fields[name], config))
+  const actual: Json = {...withoutPastPause(config), metadata}
+  const defaults: Json = {...programDefaults, ...formatDefaults}
+  const hasDefaultValue = (name: string) => {
+    const defaultValue = defaults[name] ?? (fields[name] && unsetValue(fields[name], config))
     return sameValue(
-      isZero(whole[name]) ? undefined : whole[name],
-      isZero(usual) ? undefined : usual,
+      isZero(actual[name]) ? undefined : actual[name],
+      isZero(defaultValue) ? undefined : defaultValue,
     )
   }
 
-  const present = (name: string) =>
-    whole[name] ?? (fields[name] ? emptyValue(fields[name].kind) : null)
-  const needed = Object.keys({...defaults, ...whole}).filter((name) => !isUsual(name))
-  const given = Object.fromEntries(needed.map((name) => [name, present(name)]))
+  // A field that the configuration lacks is written as empty, so that it overrides its default.
+  const valueToWrite = (name: string) =>
+    actual[name] ?? (fields[name] ? emptyValue(fields[name].kind) : null)
+  const differingNames = Object.keys({...defaults, ...actual}).filter(
+    (name) => !hasDefaultValue(name),
+  )
+  const essential = Object.fromEntries(differingNames.map((name) => [name, valueToWrite(name)]))
 
-  // The defaults of some fields depend on others.
+  // The defaults of some fields depend on others, so add what `configure` does not reproduce.
   for (const {field} of listDifferences(
-    configure(asset, undefined, {...implied, ...given}, stream),
-    whole,
+    configure(asset, undefined, {...formatDefaults, ...essential}, stream),
+    actual,
     fields,
   )) {
     const [name] = field.split('.', 1) as [string]
-    given[name] = present(name)
+    essential[name] = valueToWrite(name)
   }
 
   // The server copies the value from allow_direct of the origin, unless the origin is in another
   // account or domain.
-  if (isObject(config.mirror) && !config.mirror.external) delete given.mirror_direct
+  if (isObject(config.mirror) && !config.mirror.external) delete essential.mirror_direct
   const order = Object.keys(fields)
   return Object.fromEntries(
-    Object.entries(withoutUnknownSettings(given, fields))
+    Object.entries(withoutUnknownSettings(essential, fields))
       .filter(([name]) => name !== 'name' && name !== 'durable_name')
       .sort(([a], [b]) => order.indexOf(a) - order.indexOf(b)),
   )
 }
 
-/** Warnings about the settings of a newer server, which `essential` leaves out. */
+/** Warnings about the settings of a newer server, which `findEssentialFields` leaves out. */
 export function describeUnknown({config, consumers}: StoredAsset): string[] {
-  const describe = (asset: Asset, whole: Json) => {
-    const known = withoutUnknownSettings(whole, getAssetFields(asset))
-    const names = listDifferences(whole, known)
+  const describe = (asset: Asset, actual: Json) => {
+    const known = withoutUnknownSettings(actual, getAssetFields(asset))
+    const names = listDifferences(actual, known)
       .map(({field}) => field)
       .join(', ')
     if (!names) return []

@@ -5,12 +5,17 @@ import {findPipeOrDevice, readNamedText} from '#core/os/files.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 import {isMarked} from '../plan/protection.ts'
-import type {Resolved} from '../read/kubernetes.ts'
+import type {Declaration} from '../read/kubernetes.ts'
 import {readFile} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 
-/** A file that an export replaces. `found` is as much as can be read, even if it has mistakes. */
-export type ReplacedFile = {path: string; text: string; found: Resolved[]; problems: string[]}
+/** A file that an export replaces. If it has mistakes, `declarations` is as much as can be read. */
+export type ReplacedFile = {
+  path: string
+  text: string
+  declarations: Declaration[]
+  problems: string[]
+}
 
 /** Finds the protection to write for a stream or consumer with this configuration. */
 export type FindProtection = (asset: Asset, config: Json) => Protection
@@ -25,14 +30,15 @@ export function readReplaced(paths: string[]): ReplacedFile[] {
 }
 
 /**
- * Servers know `prevent_delete` only for sets, and `prevent_update` not at all, so the files
- * decide.
+ * The protection comes from the replaced files, because servers know `prevent_delete` only for
+ * sets, and `prevent_update` not at all. The mark on the server counts if the files have no
+ * `prevent_delete` for the asset.
  */
-export function keepProtection(files: ReplacedFile[]): FindProtection {
-  const kept = new Map<string, Protection>()
-  for (const one of files.flatMap(({found}) => found)) {
-    const earlier = kept.get(formatAssetTitle(one))
-    kept.set(formatAssetTitle(one), {
+export function createProtectionFinder(files: ReplacedFile[]): FindProtection {
+  const ofFiles = new Map<string, Protection>()
+  for (const one of files.flatMap(({declarations}) => declarations)) {
+    const earlier = ofFiles.get(formatAssetTitle(one))
+    ofFiles.set(formatAssetTitle(one), {
       preventUpdate: one.preventUpdate ?? earlier?.preventUpdate,
       preventDelete: one.preventDelete ?? earlier?.preventDelete,
     })
@@ -40,7 +46,7 @@ export function keepProtection(files: ReplacedFile[]): FindProtection {
 
   return (asset, config) => {
     const {preventUpdate, preventDelete = isMarked(config) || undefined} =
-      kept.get(formatAssetTitle(asset)) ?? {}
+      ofFiles.get(formatAssetTitle(asset)) ?? {}
     return {preventUpdate, preventDelete}
   }
 }
@@ -51,26 +57,27 @@ export function keepProtection(files: ReplacedFile[]): FindProtection {
  * @param written what the new files have
  */
 export function describeRemoved(
-  {text, found, problems}: ReplacedFile,
-  written: Map<string, Resolved>,
+  {text, declarations, problems}: ReplacedFile,
+  written: Map<string, Declaration>,
 ): string[] {
-  const removed = found.flatMap((before) => {
+  const removed = declarations.flatMap((before) => {
     const settings = findRemoved(before, written.get(formatAssetTitle(before)))
     return settings.length > 0 ? [`${joinWithAnd(settings)} of ${formatAssetTitle(before)}`] : []
   })
 
-  const mentioned = text.match(/prevent_?(delete|update)/gi) ?? []
-  const read = found
+  // In a file with mistakes, the text can have more protections than could be parsed.
+  const protectionsInText = text.match(/prevent_?(delete|update)/gi) ?? []
+  const parsedProtections = declarations
     .flatMap((one) => [one.preventDelete, one.preventUpdate])
     .filter((value) => value !== undefined)
-  if (problems.length > 0 && mentioned.length > read.length) {
+  if (problems.length > 0 && protectionsInText.length > parsedProtections.length) {
     removed.push('a protection that cannot be read')
   }
   if (/^["']?context["']?:/m.test(text)) removed.push('its context')
   return removed
 }
 
-function findRemoved(before: Resolved, after: Resolved | undefined): string[] {
+function findRemoved(before: Declaration, after: Declaration | undefined): string[] {
   const removed: string[] = []
   if (before.preventDelete && !after) removed.push('prevent_delete')
   if (before.preventUpdate && !after) removed.push('prevent_update')
@@ -82,15 +89,17 @@ function findRemoved(before: Resolved, after: Resolved | undefined): string[] {
   if (before.resource && after.resource && before.resource !== after.resource) {
     removed.push(`the resource name ${before.resource}`)
   }
-  const kept = new Map(Object.entries(after.target ?? {}))
+  const newTarget = new Map(Object.entries(after.target ?? {}))
   for (const [field, value] of Object.entries(before.target ?? {})) {
-    if (kept.get(field) !== value) removed.push(field)
+    if (newTarget.get(field) !== value) removed.push(field)
   }
   return removed
 }
 
 /** Reads what new files have, by the titles of the streams and consumers. */
-export function readWritten(texts: string[]): Map<string, Resolved> {
-  const found = texts.flatMap((text) => readFile(text, '-', {env: {}, reporter: SILENT}).found)
-  return new Map(found.map((one) => [formatAssetTitle(one), one]))
+export function readWritten(texts: string[]): Map<string, Declaration> {
+  const declarations = texts.flatMap(
+    (text) => readFile(text, '-', {env: {}, reporter: SILENT}).declarations,
+  )
+  return new Map(declarations.map((one) => [formatAssetTitle(one), one]))
 }

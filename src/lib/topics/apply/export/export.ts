@@ -8,8 +8,8 @@ import {MAX_HISTORY} from '#topics/kv/config.ts'
 import type {Asset} from '../config/defaults.ts'
 import {BUCKET_NAMES, PROTECTION, SECTIONS} from '../read/format.ts'
 import {escapeVariables, withUnit, writeProtection} from '../read/values.ts'
-import {essential} from './essential.ts'
-import {keepProtection} from './export-replaced.ts'
+import {findEssentialFields} from './essential.ts'
+import {createProtectionFinder} from './export-replaced.ts'
 import {readRendered, renderYaml} from './render-yaml.ts'
 import type {StoredAsset} from './stored.ts'
 
@@ -17,7 +17,10 @@ import type {StoredAsset} from './stored.ts'
 export type Exported = {streams?: Json[]; buckets?: Json[]; objects?: Json[]}
 
 /** Describes streams with their consumers by the fields that differ from the defaults. */
-export function toSections(found: StoredAsset[], findProtection = keepProtection([])): Exported {
+export function toSections(
+  found: StoredAsset[],
+  findProtection = createProtectionFinder([]),
+): Exported {
   const protection = (asset: Asset, config: Json) =>
     writeProtection(findProtection(asset, config), PROTECTION)
   const sections = {streams: [] as Json[], buckets: [] as Json[], objects: [] as Json[]}
@@ -27,13 +30,16 @@ export function toSections(found: StoredAsset[], findProtection = keepProtection
     const {section, name} = findFileSection(config)
     const bucket = section === 'streams' ? undefined : name
     const fields = {
-      ...written(essential({stream}, config), STREAM_FIELDS, bucket),
+      ...written(findEssentialFields({stream}, config), STREAM_FIELDS, bucket),
       ...protection({stream}, config),
     }
 
     const inner = consumers.map(({name, config: own}) => ({
       name,
-      ...written(essential({stream, consumer: name}, own, {stream: config}), CONSUMER_FIELDS),
+      ...written(
+        findEssentialFields({stream, consumer: name}, own, {stream: config}),
+        CONSUMER_FIELDS,
+      ),
       ...protection({stream, consumer: name}, own),
     }))
     sections[section].push({name, ...fields, ...(inner.length > 0 && {consumers: inner})})

@@ -16,9 +16,9 @@ import {
 } from '../read/kubernetes-fields.ts'
 import {CONNECTION_FIELDS} from '../read/targets.ts'
 import {writeProtection} from '../read/values.ts'
-import {essential} from './essential.ts'
+import {findEssentialFields} from './essential.ts'
 import {findFileSection, shortOrigin} from './export.ts'
-import {type FindProtection, keepProtection} from './export-replaced.ts'
+import {createProtectionFinder, type FindProtection} from './export-replaced.ts'
 import {readRendered, renderYaml} from './render-yaml.ts'
 import {resourceNames} from './resource-names.ts'
 import type {StoredAsset} from './stored.ts'
@@ -55,22 +55,22 @@ export function toManifests(
   found: StoredAsset[],
   names: Names,
   reporter: Reporter,
-  {domain, findProtection = keepProtection([])}: Options = {},
+  {domain, findProtection = createProtectionFinder([])}: Options = {},
 ): Manifest[] {
   return found.flatMap(({config, consumers}) => {
     const {name: stream} = config
     const name = names.Stream.get(stream)!
-    const inner = resourceNames(
+    const consumerNames = resourceNames(
       consumers.map((one) => one.name),
       `${name}.`,
     )
 
     const described = [
       describeBucket(config, names) ??
-        describe('Stream', {stream}, config, {name, fresh: defaultStreamConfig(stream)}),
+        describe('Stream', {stream}, config, {name, programDefaults: defaultStreamConfig(stream)}),
       ...consumers.map((one) =>
         describe('Consumer', {stream, consumer: one.name}, one.config, {
-          name: inner.get(one.name)!,
+          name: consumerNames.get(one.name)!,
           stream: config,
         }),
       ),
@@ -94,6 +94,7 @@ export function toManifests(
   })
 }
 
+/** `lost` has the paths of the fields that the resource cannot express. */
 type Described = {asset: Asset; config: Json; manifest: Manifest; lost: string[]}
 
 /**
@@ -122,19 +123,19 @@ function describeBucket(config: StreamConfig, names: Names): Described | undefin
 /**
  * @param options.name of the resource
  * @param options.stream the configuration of the stream of a consumer
- * @param options.fresh the configuration that the controller creates if no field is given, without
- *   the defaults of the resource
+ * @param options.programDefaults the configuration that the controller creates if no field is
+ *   given, without the defaults of the resource
  */
 function describe(
   kind: ResourceKind,
   asset: Asset,
   config: Json,
-  {name, ...options}: {name: string; stream?: StreamConfig; fresh?: Json},
+  {name, ...options}: {name: string; stream?: StreamConfig; programDefaults?: Json},
 ): Described {
   const resource: Resource = RESOURCES[kind]
-  const {prefix = '', defaults: implied} = resource
+  const {prefix = '', defaults: formatDefaults} = resource
   const fields = {
-    ...essential(asset, config, {...options, implied}),
+    ...findEssentialFields(asset, config, {...options, formatDefaults}),
     ...alwaysWritten(kind, config),
   }
   const {stream, consumer} = asset
@@ -175,7 +176,8 @@ function alwaysWritten(kind: ResourceKind, config: Json): Json {
 /**
  * Converts fields to those of the controller.
  *
- * @param lost receives the paths of fields that it does not have
+ * @param lost receives the paths of the fields that it does not have, or not with this value
+ * @param path of `config` if it is nested, with a final dot: `mirror.`
  */
 function buildSpec(
   config: Json,
@@ -184,8 +186,10 @@ function buildSpec(
   lost: string[],
   path = '',
 ): Json {
-  const {dialect, has, convert} = resource
-  const names = new Map([...dialect(fields)].map(([written, field]) => [field, written]))
+  const {dialect, has: controllerHas, convert: converters} = resource
+  const manifestNameOf = new Map(
+    [...dialect(fields)].map(([manifestName, field]) => [field, manifestName]),
+  )
   const spec: Json = {}
 
   // Manifests have the API prefix and the deliver prefix of an origin as fields of the origin
@@ -198,18 +202,19 @@ function buildSpec(
   ]
 
   for (const [name, value] of entries) {
-    const written = names.get(name)
+    const manifestName = manifestNameOf.get(name)
     const kind = fields[name]?.kind ?? 'text'
-    const inner = (object: Json, of: Fields) =>
+    const buildNested = (object: Json, of: Fields) =>
       buildSpec(object, of, resource, lost, `${path}${name}.`)
-    const converted = convert[name]
-      ? convert[name](value as never)
-      : convertValue(value, kind, inner)
+    // Each converter takes the type of its own field, which `never` stands for.
+    const converted = converters[name]
+      ? converters[name](value as never)
+      : convertValue(value, kind, buildNested)
 
-    if (written === undefined || converted === undefined || !has(path + name)) {
+    if (manifestName === undefined || converted === undefined || !controllerHas(path + name)) {
       lost.push(path + name)
     } else {
-      spec[written] = converted
+      spec[manifestName] = converted
     }
   }
 
@@ -219,15 +224,15 @@ function buildSpec(
 function convertValue(
   value: unknown,
   kind: FieldKind,
-  inner: (object: Json, fields: Fields) => Json,
+  buildNested: (object: Json, fields: Fields) => Json,
 ): unknown {
   const duration = (time: unknown) => (isInteger(time) ? formatNanoseconds(time, GO_UNITS) : time)
   if (kind === 'duration') return duration(value)
   if (kind === 'durations' && Array.isArray(value)) return value.map(duration)
   if (typeof kind !== 'object') return value
-  if ('fields' in kind && isObject(value)) return inner(value, kind.fields)
+  if ('fields' in kind && isObject(value)) return buildNested(value, kind.fields)
   return 'each' in kind && Array.isArray(value)
-    ? value.map((item) => inner(item, kind.each))
+    ? value.map((item) => buildNested(item, kind.each))
     : value
 }
 
@@ -245,15 +250,18 @@ const SEPARATOR = '---\n'
  */
 export function hasOnlyManifests(text: string): boolean {
   const found = text.split(new RegExp(`^${SEPARATOR}`, 'm')).map((part) => readRendered(part))
-  return found.every(isOwn) && manifestsToYaml(found) === text
+  return found.every(hasOnlyExportedFields) && manifestsToYaml(found) === text
 }
 
-const ADDED = CONNECTION_FIELDS.filter((field) => field !== 'jsDomain')
+/** Fields of a spec that `toManifests` does not write. */
+const NEVER_EXPORTED = CONNECTION_FIELDS.filter((field) => field !== 'jsDomain')
 
-function isOwn(content: unknown): content is Manifest {
+function hasOnlyExportedFields(content: unknown): content is Manifest {
   if (!isObject(content) || !isObject(content.metadata) || !isObject(content.spec)) return false
   const {apiVersion, kind, metadata, spec, ...others} = content
   const names = [...Object.keys(others), ...Object.keys(metadata)]
   const isKnown = apiVersion === VERSION && Object.hasOwn(RESOURCES, String(kind))
-  return isKnown && names.join() === 'name' && !ADDED.some((field) => field in (spec as Json))
+  return (
+    isKnown && names.join() === 'name' && !NEVER_EXPORTED.some((field) => field in (spec as Json))
+  )
 }

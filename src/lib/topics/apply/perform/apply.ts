@@ -48,20 +48,20 @@ export async function applyChanges(
   const apply = async (one: Ordered): Promise<ApplyOutcome> => {
     const {change, needed} = one
     const earlier = needed.map((other) => outcomes.get(other)!)
-    const released = earlier
-      .filter((outcome) => hasReleased(outcome, change))
+    const previousOwners = earlier
+      .filter((outcome) => hasReleasedSubjectsTo(outcome, change))
       .map((outcome) => outcome.change)
 
-    // If another stream has already released its subjects, apply the change even after an
-    // interrupt. Otherwise, no stream would store them.
-    const obstacle = obstacleTo(change, earlier, interrupt.aborted && released.length === 0)
+    // If the previous owners have already given up subjects for this stream, apply the change even
+    // after an interrupt. Otherwise, no stream would store these subjects.
+    const obstacle = findObstacle(change, earlier, interrupt.aborted && previousOwners.length === 0)
     const outcome: ApplyOutcome = obstacle
       ? {change, status: 'skipped', ...obstacle}
       : await attempt(api, one, changes, options)
-    if (outcome.status === 'done' || released.length === 0) return outcome
+    if (outcome.status === 'done' || previousOwners.length === 0) return outcome
     return {
       ...outcome,
-      error: `${outcome.error}; ${joinWithAnd(released.map(formatAssetTitle))} no longer stores its new subjects`,
+      error: `${outcome.error}; ${joinWithAnd(previousOwners.map(formatAssetTitle))} no longer stores its new subjects`,
     }
   }
 
@@ -78,17 +78,18 @@ export async function applyChanges(
   return all
 }
 
-const hasReleased = ({status, change: other}: ApplyOutcome, change: Change): boolean =>
+/** Whether an earlier change has removed subjects from its stream that `change` is to take over. */
+const hasReleasedSubjectsTo = ({status, change: other}: ApplyOutcome, change: Change): boolean =>
   status === 'done' &&
   change.kind === 'stream' &&
   Boolean(change.previousOwners?.includes(other.stream))
 
 /**
- * Why a change cannot be applied.
+ * Why a change cannot be applied, or undefined if it can be tried.
  *
  * @param earlier the outcomes of the changes that it needs
  */
-function obstacleTo(
+function findObstacle(
   {forbidden, problem}: Change,
   earlier: ApplyOutcome[],
   isInterrupted: boolean,
@@ -115,18 +116,27 @@ async function attempt(
   changes: Change[],
   options: Options,
 ): Promise<ApplyOutcome> {
-  const isIncluded = change.kind === 'consumer' && needed.some(recreatesStream)
-  if (isIncluded) return {change, status: 'done'}
+  const isAppliedWithStream = change.kind === 'consumer' && needed.some(recreatesStream)
+  if (isAppliedWithStream) return {change, status: 'done'}
 
-  const isInner = (other: Change): other is ConsumerChange =>
+  const isOfThisStream = (other: Change): other is ConsumerChange =>
     other.kind === 'consumer' && other.stream === change.stream && !other.forbidden
-  const inner = change.action === 'recreate' ? changes.filter(isInner) : []
-  const scaled = needed.filter(isStreamChange).find((one) => isScaled(one) && !one.forbidden)?.after
+  const consumerChanges = change.action === 'recreate' ? changes.filter(isOfThisStream) : []
+  // The new configuration of a stream whose number of replicas was changed just before.
+  const scaledStream = needed
+    .filter(isStreamChange)
+    .find((one) => isScaled(one) && !one.forbidden)?.after
   try {
-    if (change.kind === 'consumer' && scaled && fitsReplicas(change.after ?? {}, scaled)) {
-      await performAfterScaling(api, change, scaled.num_replicas, options)
+    // A consumer that fits the new number can be refused while the change is under way, so it is
+    // retried. For one that does not fit, waiting would not help.
+    if (
+      change.kind === 'consumer' &&
+      scaledStream &&
+      fitsReplicas(change.after ?? {}, scaledStream)
+    ) {
+      await performAfterScaling(api, change, scaledStream.num_replicas, options)
     } else {
-      await perform(api, change, inner, options.announcement)
+      await perform(api, change, consumerChanges, options.announcement)
     }
     return {change, status: 'done'}
   } catch (error) {

@@ -1,3 +1,8 @@
+// A change needs another one if that has to be applied first. Servers enforce some orders: a
+// stream, or a consumer of a work queue, must release a subject before another one takes it, and
+// consumers must fit the limits of their stream. Otherwise the usual order applies, in which a
+// stream comes before what depends on it.
+
 import {type ConsumerConfig, listFilters} from '#core/jetstream/api/consumers.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {exceeds} from '#core/jetstream/change/refusal.ts'
@@ -17,15 +22,15 @@ export type Needs = Map<Change, Change[]>
 export function findNeeds(changes: Change[]): Needs {
   const needs: Needs = new Map(changes.map((change) => [change, []]))
   const streams = new Map(changes.filter(isStreamChange).map((change) => [change.stream, change]))
-  const releasing = createReleaseFinder([...streams.values()])
-  for (const change of streams.values()) needs.set(change, releasing(change))
+  const findReleasingChanges = createReleaseFinder([...streams.values()])
+  for (const change of streams.values()) needs.set(change, findReleasingChanges(change))
 
   for (const [name, consumers] of groupConsumers(changes)) {
     const stream = streams.get(name)
     // A stream is created again together with its consumers.
     if (stream?.action === 'recreate' && !stream.forbidden) continue
     addQueueNeeds(needs, consumers)
-    if (stream) needs.get(stream)!.push(...consumers.filter((one) => precedes(one, stream)))
+    if (stream) needs.get(stream)!.push(...consumers.filter((one) => mustPrecede(one, stream)))
   }
 
   // Servers insist on the order above, so the usual order only applies where it agrees with that.
@@ -62,25 +67,28 @@ function addQueueNeeds(needs: Needs, consumers: ConsumerChange[]): void {
     before: toSubjects(change.before),
     after: toSubjects(change.after),
   }))
-  const releasing = createReleaseFinder(filters)
+  const findReleasingChanges = createReleaseFinder(filters)
   for (const one of filters.filter(({change}) => change.isInWorkQueue)) {
     needs.set(
       one.change,
-      releasing(one).map(({change}) => change),
+      findReleasingChanges(one).map(({change}) => change),
     )
   }
 }
 
 /** Whether the update of a stream has to wait for the change of one of its consumers. */
-function precedes({action, before, after}: ConsumerChange, stream: StreamChange): boolean {
+function mustPrecede({action, before, after}: ConsumerChange, stream: StreamChange): boolean {
   if (!before || stream.action !== 'update') return false
+  // The stream accepts the new configuration of the consumer only after its own update.
   if (after && !fits(after, stream.before)) return false
   // A deleted consumer could not be created again until the new replicas have joined.
   if (action === 'recreate' && isScaled(stream)) return true
+  // Until its change, the consumer does not fit the updated stream.
   if (!fitsReplicas(before, stream.after)) return true
   if (!stream.differences.some(({field}) => field.startsWith('consumer_limits'))) return false
 
-  // Server 2.10 also compares consumers with a limit that is not set.
+  // The change brings the consumer within a new limit. A limit that is not set counts as 0, because
+  // server 2.10 also compares consumers with it.
   return LIMITED_FIELDS.some((field) => {
     const limit = stream.after.consumer_limits?.[field] ?? 0
     return (before[field] ?? 0) > limit && (after?.[field] ?? 0) <= limit
@@ -110,11 +118,12 @@ function listUsuallyEarlier(change: Change, streams: Map<string, StreamChange>):
     )
   }
 
-  // An origin may be missing at first, and may need the room that this update releases.
-  const isUrgent = change.action === 'update' && releasesStorage(change)
+  // An origin may need the storage that this update releases, and a stream can be updated before
+  // its origin exists. So such an update waits only for origins that are created again.
+  const isReleasingUpdate = change.action === 'update' && releasesStorage(change)
   return listOriginStreams(change.after)
     .flatMap((name) => streams.get(name) ?? [])
-    .filter(({action}) => (isUrgent ? action === 'recreate' : action !== 'delete'))
+    .filter(({action}) => (isReleasingUpdate ? action === 'recreate' : action !== 'delete'))
 }
 
 function dependsOn(needs: Needs, change: Change, other: Change): boolean {

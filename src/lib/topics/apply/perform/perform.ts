@@ -34,21 +34,20 @@ export const isReconfiguring = (error: unknown): boolean =>
 /**
  * Applies a change.
  *
- * @param inner the changes of the consumers of a stream, which are included if the stream is
- *   created again
+ * @param consumerChanges are applied together with their stream if it is created again
  * @throws as checkUnchanged, recreateStream and the requests
  */
 export async function perform(
   api: JetStreamApi,
   change: Change,
-  inner: ConsumerChange[],
+  consumerChanges: ConsumerChange[],
   announcement: Announcement,
 ): Promise<void> {
   switch (change.kind) {
     case 'key':
       return saveValue(api, change)
     case 'stream':
-      await performOnStream(api, change, inner, announcement)
+      await performOnStream(api, change, consumerChanges, announcement)
       return checkSaved(api, change, () => streamInfo(api, change.stream))
     case 'consumer':
       await performOnConsumer(api, change, announcement)
@@ -65,7 +64,10 @@ const NOT_SCALED_YET: number[] = [
   ErrorCode.ConsumerReplicasShouldMatchStream,
 ]
 
-/** Applies the change of a consumer whose stream has just got this number of replicas. */
+/**
+ * Applies the change of a consumer whose stream has just got this number of replicas, and retries
+ * while the servers are still changing them.
+ */
 export async function performAfterScaling(
   api: JetStreamApi,
   change: ConsumerChange,
@@ -73,11 +75,13 @@ export async function performAfterScaling(
   {announcement, interrupt}: {announcement: Announcement; interrupt: AbortSignal},
 ): Promise<void> {
   // Servers can write the new number into a consumer that has a number of its own, at any moment.
-  const mayBeScaled = (error: unknown) =>
+  // That looks like a conflict with another client. So each attempt expects the consumer first as
+  // it was planned, and then with the new number.
+  const mayBeChangedByScaling = (error: unknown) =>
     describeError(error).exitCode === ExitCode.Conflict && Boolean(change.before?.num_replicas)
   const attempt = () =>
     perform(api, change, [], announcement).catch((error) => {
-      if (!mayBeScaled(error) || change.action === 'create') throw error
+      if (!mayBeChangedByScaling(error) || change.action === 'create') throw error
       const before = {...change.before, num_replicas: replicas}
       return perform(api, {...change, before}, [], announcement)
     })
@@ -86,14 +90,15 @@ export async function performAfterScaling(
     timeout: RECONFIGURING_MS,
     interval: 250,
     shouldRetry: (error) =>
-      !interrupt.aborted && (mayBeScaled(error) || hasErrorCode(error, ...NOT_SCALED_YET)),
+      !interrupt.aborted &&
+      (mayBeChangedByScaling(error) || hasErrorCode(error, ...NOT_SCALED_YET)),
   })
 }
 
 async function performOnStream(
   api: JetStreamApi,
   change: StreamChange,
-  inner: ConsumerChange[],
+  consumerChanges: ConsumerChange[],
   announcement: Announcement,
 ) {
   await checkUnchanged(api, change, change)
@@ -103,7 +108,7 @@ async function performOnStream(
     case 'update':
       return updateInSteps(api, change.before, change.after, announcement)
     case 'recreate':
-      return recreateStream(api, change, inner, announcement)
+      return recreateStream(api, change, consumerChanges, announcement)
     case 'delete':
       return deleteStream(api, change.stream, announcement)
   }
@@ -114,7 +119,7 @@ async function performOnConsumer(
   change: ConsumerChange,
   announcement: Announcement,
 ) {
-  const info = await checkUnchanged(api, change, change)
+  const currentStream = await checkUnchanged(api, change, change)
   switch (change.action) {
     case 'create':
     case 'update':
@@ -127,7 +132,7 @@ async function performOnConsumer(
         change.before,
       )
     case 'recreate':
-      return recreateConsumer(api, info!, change, announcement)
+      return recreateConsumer(api, currentStream!, change, announcement)
     case 'delete':
       return deleteConsumer(api, change.stream, change.consumer, announcement)
   }
@@ -167,10 +172,13 @@ async function saveValue(api: JetStreamApi, {stream, key, value}: KeyChange): Pr
   })
 }
 
-/** The plan has the usual duplicate window, which a server may not allow. */
+/**
+ * The open fields are those whose value this program may change if the server does not allow it.
+ * That is the duplicate window, if it has the default value that the plan fills in.
+ */
 function listOpenFields(config: StreamConfig, before?: StreamConfig): OpenField[] {
-  const isChosen = !before || needsDefaultWindow(config, before)
-  return isChosen && config.duplicate_window === defaultDuplicateWindow(config)
+  const mayHaveDefault = !before || needsDefaultWindow(config, before)
+  return mayHaveDefault && config.duplicate_window === defaultDuplicateWindow(config)
     ? ['duplicate_window']
     : []
 }

@@ -5,7 +5,10 @@ import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import type {Difference} from '#core/jetstream/config/fields.ts'
 import type {Asset} from '../config/defaults.ts'
 
-/** A difference between the files and the server. */
+/**
+ * A difference between the files and the server: an operation together with its loss, so that it
+ * can be passed as either.
+ */
 export type Change = StreamChange | ConsumerChange | KeyChange
 
 export type ChangeAction = Change['action']

@@ -14,6 +14,7 @@ export const PREVENT_DELETE = 'nats-cli-prevent-delete'
 const getMetadata = (config: Json | undefined): Json =>
   isObject(config?.metadata) ? config.metadata : {}
 
+/** Whether a configuration has the mark that protects it from deletion. */
 export const isMarked = (config: Json | undefined): boolean =>
   getMetadata(config)[PREVENT_DELETE] === 'true'
 
@@ -27,32 +28,36 @@ export function withMarks(
   after: Json,
   before: Json | undefined,
   set: string | undefined,
-  own: Protection,
+  protection: Protection,
 ): Json {
-  const owner = before ? getMetadata(before)[APPLY_SET_KEY] : set
-  if (owner === undefined) return after
+  const owningSet = before ? getMetadata(before)[APPLY_SET_KEY] : set
+  if (owningSet === undefined) return after
 
-  const isKept = before && (own.preventUpdate || own.preventDelete === undefined)
-  const isProtected = isKept ? isMarked(before) : own.preventDelete
+  // Changing the mark is an update, so `prevent_update` also keeps it as it is on the server.
+  const keepsMark = before && (protection.preventUpdate || protection.preventDelete === undefined)
+  const isProtected = keepsMark ? isMarked(before) : protection.preventDelete
   const {[PREVENT_DELETE]: _, ...metadata} = getMetadata(after)
   return {
     ...after,
     metadata: {
       ...metadata,
-      [APPLY_SET_KEY]: owner,
+      [APPLY_SET_KEY]: owningSet,
       ...(isProtected && {[PREVENT_DELETE]: 'true'}),
     },
   }
 }
 
-/** The field that forbids a change. Deleting messages or consumers counts as deletion. */
+/**
+ * The field that forbids a change, if any. An update counts as a deletion if it deletes messages,
+ * or if consumers lose their positions.
+ */
 export function forbiddenBy(
   {action, before, messages, positions}: StreamChange | ConsumerChange,
-  own: Protection,
+  protection: Protection,
 ): Change['forbidden'] {
   if (action === 'create') return undefined
-  if (own.preventUpdate && action !== 'delete') return 'prevent_update'
-  const preventDelete = own.preventDelete ?? isMarked(before)
+  if (protection.preventUpdate && action !== 'delete') return 'prevent_update'
+  const preventDelete = protection.preventDelete ?? isMarked(before)
   return preventDelete && (action !== 'update' || messages > 0 || positions > 0)
     ? 'prevent_delete'
     : undefined
@@ -75,6 +80,8 @@ export async function protectAffected(
     wanted.get(name)?.preventDelete ?? isMarked((await read(name))?.config)
 
   for (const change of changes.filter((one) => isLoss(one) && !one.forbidden)) {
+    // `otherStreams` lose messages through this change, and `later` counts the messages that an
+    // interest stream deletes once inactive consumers are gone.
     const affected = [...(change.otherStreams ?? [])]
     const losesMessages = change.messages > 0 || change.later !== undefined
     if (change.kind === 'consumer' && losesMessages) affected.push(change.stream)

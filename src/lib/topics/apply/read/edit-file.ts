@@ -27,9 +27,12 @@ export async function readEditFile(
     return readManifest(path, fields, names, reporter)
   }
 
+  // The check requires a name, which the file of an edit may leave out.
   const config = {name: 'any', ...file.config}
   const isValid =
     listUnknownFields(config, fields).length + listInvalidFields(config, fields).length === 0
+  // JSON that is not a valid configuration can be a file of `apply`. If it is not that either, it
+  // is returned as a configuration, whose fields are checked later.
   return isValid ? file : readManifest(path, fields, names, reporter).catch(() => file)
 }
 

@@ -6,7 +6,7 @@ import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {bucketFields} from '../config/configure.ts'
 import {type KeySource, readKeys} from './keys.ts'
-import {isResource, type Resolved, readResource} from './kubernetes.ts'
+import {type Declaration, isResource, readResource} from './kubernetes.ts'
 import {createDialect, readConfigFields, readProtection, readTextValue} from './values.ts'
 
 /** Our format has the names of `stream info --json`, and shorter names for common fields. */
@@ -43,7 +43,7 @@ export type FileReading = KeySource & {context?: string}
 export const PROTECTION = ['prevent_update', 'prevent_delete'] as const
 
 /** Reads a document in any of the formats. Errors are added to it. */
-export function readRoot(source: FileReading, root: YamlValue): Resolved[] {
+export function readRoot(source: FileReading, root: YamlValue): Declaration[] {
   const {document} = source
   if (document.isNull(root)) return []
   // `kv ls --json` prints a list.
@@ -86,10 +86,10 @@ function checkTopLevel(
   const streamKeys = [...dialect(STREAM_FIELDS).keys(), 'consumers']
 
   // Keys with x- are for anchors, as in Docker Compose.
-  const own = new Map([...entries].filter(([key]) => !key.startsWith('x-')))
+  const topLevel = new Map([...entries].filter(([key]) => !key.startsWith('x-')))
   if (
-    own.size > 0 &&
-    ![...own.keys()].some((key) => streamKeys.includes(key) || findSimilarWord(key, known))
+    topLevel.size > 0 &&
+    ![...topLevel.keys()].some((key) => streamKeys.includes(key) || findSimilarWord(key, known))
   ) {
     document.addFault(
       root.at,
@@ -98,13 +98,13 @@ function checkTopLevel(
     return
   }
 
-  for (const [key, {keyAt}] of own) {
+  for (const [key, {keyAt}] of topLevel) {
     if (!streamKeys.includes(key)) continue
     document.addFault(keyAt, `${key} belongs to a stream: indent it below "- name"`)
-    own.delete(key)
+    topLevel.delete(key)
   }
 
-  document.checkKeys(own, known, 'the file')
+  document.checkKeys(topLevel, known, 'the file')
 }
 
 /** The items of a list of streams or consumers. Adds an error for those that are not mappings. */
@@ -135,7 +135,7 @@ function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
 }
 
 /** Reads the output of `stream info --json` or `consumer info --json`. */
-function readInfo(source: FileReading, config: YamlEntry, stream?: YamlEntry): Resolved[] {
+function readInfo(source: FileReading, config: YamlEntry, stream?: YamlEntry): Declaration[] {
   if (stream) {
     return [readConsumer(source, config, source.document.text(stream, 'stream_name') ?? '')]
   }
@@ -154,7 +154,7 @@ function readConsumerFile(
   source: FileReading,
   root: YamlValue,
   entries: Map<string, YamlEntry>,
-): Resolved[] {
+): Declaration[] {
   const stream = entries.get('stream_name')
   if (stream) return [readConsumer(source, root, source.document.text(stream, 'stream_name') ?? '')]
   source.document.addFault(
@@ -164,7 +164,7 @@ function readConsumerFile(
   return []
 }
 
-function readConsumer(source: FileReading, value: YamlValue, stream: string): Resolved {
+function readConsumer(source: FileReading, value: YamlValue, stream: string): Declaration {
   const read = readConfigFields(
     {...source, dialect},
     value,
@@ -181,11 +181,11 @@ function readStream(
   source: FileReading,
   item: YamlValue,
   {what, prefix, dialect}: (typeof SECTIONS)['streams'],
-): Resolved[] {
+): Declaration[] {
   const {document} = source
-  const own = {...source, dialect}
-  const others = [...PROTECTION, 'consumers', ...(prefix === KV.prefix ? ['keys'] : [])]
-  const read = readConfigFields(own, item, STREAM_FIELDS, what, others)
+  const sectionSource = {...source, dialect}
+  const additionKeys = [...PROTECTION, 'consumers', ...(prefix === KV.prefix ? ['keys'] : [])]
+  const read = readConfigFields(sectionSource, item, STREAM_FIELDS, what, additionKeys)
   const entries = document.entries(item, what)
 
   // An invalid name was reported already.
@@ -193,23 +193,29 @@ function readStream(
   const stream = `${prefix}${read.name ?? ''}`
   const fault = (problem: string) => document.addFault(item.at, problem)
   const config = prefix ? bucketFields(stream, read, fault) : read
-  const keys = others.includes('keys') ? entries.get('keys') : undefined
+  const keys = additionKeys.includes('keys') ? entries.get('keys') : undefined
 
-  const found = {
+  const ofStream = {
     stream,
     config,
     keys: keys && readKeys(source, keys),
     isAddition: entries.size > 1 && Object.keys(read).length === 1,
     at: item.at,
-    ...readProtection(own, entries, PROTECTION),
+    ...readProtection(sectionSource, entries, PROTECTION),
   }
 
   const consumers = entries.get('consumers')
-  if (!consumers) return [found]
+  if (!consumers) return [ofStream]
 
-  const inner = readItems(source, consumers).map((entry): Resolved => {
-    const read = readConfigFields(own, entry, CONSUMER_FIELDS, 'a consumer', [...PROTECTION])
-    const protection = readProtection(own, document.entries(entry, 'a consumer'), PROTECTION)
+  const ofConsumers = readItems(source, consumers).map((entry): Declaration => {
+    const read = readConfigFields(sectionSource, entry, CONSUMER_FIELDS, 'a consumer', [
+      ...PROTECTION,
+    ])
+    const protection = readProtection(
+      sectionSource,
+      document.entries(entry, 'a consumer'),
+      PROTECTION,
+    )
     return {
       stream,
       consumer: String(read.name ?? read.durable_name ?? ''),
@@ -218,5 +224,5 @@ function readStream(
       ...protection,
     }
   })
-  return [found, ...inner]
+  return [ofStream, ...ofConsumers]
 }

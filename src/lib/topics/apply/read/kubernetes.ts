@@ -17,7 +17,7 @@ import {
 const OTHERS = ['Account', 'StreamTemplate']
 
 /** The configuration of a stream, or of a consumer with the name of its stream. */
-export type Resolved = Protection & {
+export type Declaration = Protection & {
   stream: string
   consumer?: string
   config: Json
@@ -39,7 +39,7 @@ export type Resolved = Protection & {
 export function readResource(
   source: Omit<FileSource, 'dialect'>,
   entries: Map<string, YamlEntry>,
-): Resolved[] {
+): Declaration[] {
   const {document, reporter} = source
   const readEntryText = (key: string) => {
     const entry = entries.get(key)
@@ -95,7 +95,7 @@ function readSpec(
   source: FileSource,
   {fields, what, prefix = '', defaults}: Resource,
   spec: YamlValue,
-): Resolved {
+): Declaration {
   const {document, reporter} = source
   const isConsumer = fields === CONSUMER_FIELDS
   const others = [...CONNECTION_FIELDS, ...PROTECTION, ...(isConsumer ? ['streamName'] : [])]

@@ -16,7 +16,7 @@ import {formatAssetTitle} from '../config/defaults.ts'
 import {expandPath} from './files.ts'
 import {type FileReading, readRoot} from './format.ts'
 import {type Keys, MAX_VALUE_SIZE} from './keys.ts'
-import type {Resolved} from './kubernetes.ts'
+import type {Declaration} from './kubernetes.ts'
 import {type FileCandidate, selectFiles} from './select-files.ts'
 import {selectTarget} from './targets.ts'
 import type {Protection} from './values.ts'
@@ -53,7 +53,7 @@ type Options = {
 }
 
 /** `argument` is the index of the path on the command line that leads to the file. */
-type Found = Located & {file: string; argument: number}
+type LocatedDeclaration = Located & {file: string; argument: number}
 
 /**
  * Reads files, folders and stdin (`-`). The fields of a later file override those of an earlier one
@@ -63,7 +63,7 @@ type Found = Located & {file: string; argument: number}
  *   nothing
  */
 export async function readManifests(paths: string[], options: Options): Promise<Wanted> {
-  const candidates: ReadFile[] = []
+  const candidates: ParsedFile[] = []
   for (const [argument, path] of paths.entries()) {
     for (const file of expandPath(path)) {
       candidates.push(await readCandidate(file, path, argument, options))
@@ -80,11 +80,11 @@ export async function readManifests(paths: string[], options: Options): Promise<
     for (const note of file.notes) notes.add(note)
   }
 
-  const chosen = selectTarget(
-    files.flatMap(({found}) => found),
+  const selected = selectTarget(
+    files.flatMap(({declarations}) => declarations),
     options.account,
   )
-  const problems = [...files.flatMap((file) => file.problems), ...nameProblems(chosen)]
+  const problems = [...files.flatMap((file) => file.problems), ...listNameProblems(selected)]
 
   if (problems.length > 0) {
     const more = problems.length - MAX_SHOWN
@@ -96,20 +96,21 @@ export async function readManifests(paths: string[], options: Options): Promise<
   }
 
   for (const note of notes) options.reporter.notice(note)
-  if (chosen.length === 0) {
+  if (selected.length === 0) {
     throw new UsageError(
       `${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`,
       HINT,
     )
   }
 
-  for (const warning of describeOverrides(chosen, paths)) options.reporter.warn(warning)
-  return merge(chosen)
+  for (const warning of describeOverrides(selected, paths)) options.reporter.warn(warning)
+  return merge(selected)
 }
 
 /** In a folder, only the order of the names decides which file wins, unless one has its own -f. */
-function describeOverrides(all: Found[], paths: string[]): string[] {
-  const isNamed = ({file}: Found) => paths.some((path) => resolve(path) === resolve(file))
+function describeOverrides(all: LocatedDeclaration[], paths: string[]): string[] {
+  const isNamed = ({file}: LocatedDeclaration) =>
+    paths.some((path) => resolve(path) === resolve(file))
   return [...groupBy(all, formatAssetTitle)].flatMap(([title, same]) =>
     same.flatMap((later, i) => {
       const rivals = same.slice(0, i).filter(({argument}) => argument === later.argument)
@@ -129,7 +130,12 @@ function describeOverrides(all: Found[], paths: string[]): string[] {
 }
 
 /** Everything that a later file can override. */
-function listValues({config, keys, preventDelete, preventUpdate}: Found): Map<string, unknown> {
+function listValues({
+  config,
+  keys,
+  preventDelete,
+  preventUpdate,
+}: LocatedDeclaration): Map<string, unknown> {
   const {filter_subject: filter, filter_subjects: filters = filter && [filter], ...rest} = config
   const values = new Map(Object.entries<unknown>({...rest, filters, preventDelete, preventUpdate}))
   for (const [key, value] of keys ?? []) values.set(`key ${key}`, value.toString('base64'))
@@ -137,8 +143,8 @@ function listValues({config, keys, preventDelete, preventUpdate}: Found): Map<st
 }
 
 /** Errors and notices are kept until it is known whether the file is configuration. */
-type ReadFile = Omit<FileCandidate, 'found'> & {
-  found: Found[]
+type ParsedFile = Omit<FileCandidate, 'declarations'> & {
+  declarations: LocatedDeclaration[]
   problems: string[]
   notes: string[]
   isTemplate?: boolean
@@ -150,7 +156,7 @@ async function readCandidate(
   path: string,
   argument: number,
   options: Options,
-): Promise<ReadFile> {
+): Promise<ParsedFile> {
   const notes: string[] = []
   const valueFiles: string[] = []
   const candidate = {file, path, notes, valueFiles}
@@ -162,22 +168,22 @@ async function readCandidate(
 
   try {
     const text = await readInputText(file, {name: inputName(file)})
-    const {found, problems} = readFile(text, file, {
+    const {declarations, problems} = readFile(text, file, {
       ...options,
       opened,
       reporter: forwardTo(({text}) => notes.push(text)),
     })
 
-    const located = found.map((one) => ({...one, file, argument}))
+    const withArgument = declarations.map((one) => ({...one, file, argument}))
     return {
       ...candidate,
-      found: located,
+      declarations: withArgument,
       problems,
       isTemplate: problems.length > 0 && isTemplate(text),
     }
   } catch (error) {
     if (!(error instanceof CliError)) throw error
-    return {...candidate, found: [], problems: [], error}
+    return {...candidate, declarations: [], problems: [], error}
   }
 }
 
@@ -189,14 +195,14 @@ const isTemplate = (text: string) =>
   /\{\{(-|\s*([.$]|\/\*|(if|range|with|include|end|template|define|toYaml)\b))/.test(text)
 
 /** `place` is the file, line and column for errors. */
-type Located = Resolved & {place: string}
+type Located = Declaration & {place: string}
 
 /** Reads the documents of a file. `problems` are its errors. */
 export function readFile(
   text: string,
   file: string,
   {env, reporter, context, opened}: Options,
-): {found: Located[]; problems: string[]} {
+): {declarations: Located[]; problems: string[]} {
   const shown = file === '-' ? 'stdin' : file
   try {
     const document = YamlDocument.ofMany(text, shown, HINT)
@@ -214,29 +220,31 @@ export function readFile(
       reporter: reporter.withPrefix(`${shown}: `),
     }
 
-    const found = document.roots.flatMap((root) => readRoot(source, root))
+    const declarations = document.roots.flatMap((root) => readRoot(source, root))
     return {
-      found: found.map((one) => ({...one, place: document.place(one.at)})),
+      declarations: declarations.map((one) => ({...one, place: document.place(one.at)})),
       problems: document.faults,
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
-    return {found: [], problems: [error.detail]}
+    return {declarations: [], problems: [error.detail]}
   }
 }
 
 /** Errors in names, each with its place. */
-function nameProblems(all: Found[]): string[] {
-  const seen = new Map<string, Found>()
-  return all.flatMap((found) => {
-    const {stream, consumer, config, place} = found
-    const name = formatAssetTitle(found)
-    const isOther =
+function listNameProblems(all: LocatedDeclaration[]): string[] {
+  const latestByTitle = new Map<string, LocatedDeclaration>()
+  return all.flatMap((declaration) => {
+    const {stream, consumer, config, place} = declaration
+    const name = formatAssetTitle(declaration)
+    const hasTwoNames =
       consumer !== undefined && config.durable_name && config.durable_name !== consumer
     const problem =
-      nameProblem(stream, consumer) ??
-      (isOther ? 'name and durable_name must be the same' : repetition(name, found, seen.get(name)))
-    seen.set(name, found)
+      findInvalidName(stream, consumer) ??
+      (hasTwoNames
+        ? 'name and durable_name must be the same'
+        : findRepetition(name, declaration, latestByTitle.get(name)))
+    latestByTitle.set(name, declaration)
     return problem ? [`${place}: ${problem}`] : []
   })
 }
@@ -245,10 +253,10 @@ function nameProblems(all: Found[]): string[] {
  * Refuses a name that is repeated in a file, or in subfolders or resources that may be for
  * different environments.
  */
-function repetition(
+function findRepetition(
   name: string,
-  {file, argument, resource}: Found,
-  earlier: Found | undefined,
+  {file, argument, resource}: LocatedDeclaration,
+  earlier: LocatedDeclaration | undefined,
 ): string | undefined {
   if (earlier?.argument !== argument) return undefined
   if (earlier.file === file) return `${name} is in this file twice`
@@ -260,37 +268,37 @@ function repetition(
 }
 
 /** Later fields override earlier ones. */
-function merge(all: Found[]): Wanted {
+function merge(all: LocatedDeclaration[]): Wanted {
   const wanted: Wanted = new Map()
   for (const {stream, consumer, config, keys, isAddition = false, ...protection} of all) {
-    const item: WantedStream = wanted.get(stream) ?? {consumers: new Map()}
-    wanted.set(stream, item)
-    const {name: _, ...rest} = withoutPastPause(config)
-    if (isObject(rest.metadata)) rest.metadata = ownMetadata(rest)
+    const wantedStream: WantedStream = wanted.get(stream) ?? {consumers: new Map()}
+    wanted.set(stream, wantedStream)
+    const {name: _, ...fields} = withoutPastPause(config)
+    if (isObject(fields.metadata)) fields.metadata = ownMetadata(fields)
 
     if (consumer === undefined) {
-      protect(item, protection)
-      item.config = overrideFields(item.config, rest)
-      item.isAddition = isAddition && item.isAddition !== false
-      if (keys) item.keys = new Map([...(item.keys ?? []), ...keys])
+      overrideProtection(wantedStream, protection)
+      wantedStream.config = overrideFields(wantedStream.config, fields)
+      wantedStream.isAddition = isAddition && wantedStream.isAddition !== false
+      if (keys) wantedStream.keys = new Map([...(wantedStream.keys ?? []), ...keys])
     } else {
-      const inner: WantedConsumer = item.consumers.get(consumer) ?? {
+      const wantedConsumer: WantedConsumer = wantedStream.consumers.get(consumer) ?? {
         config: {durable_name: consumer},
       }
-      item.consumers.set(consumer, inner)
-      protect(inner, protection)
-      inner.config = overrideFields(inner.config, rest)
+      wantedStream.consumers.set(consumer, wantedConsumer)
+      overrideProtection(wantedConsumer, protection)
+      wantedConsumer.config = overrideFields(wantedConsumer.config, fields)
     }
   }
   return wanted
 }
 
-function protect(item: Protection, {preventUpdate, preventDelete}: Protection): void {
+function overrideProtection(item: Protection, {preventUpdate, preventDelete}: Protection): void {
   if (preventUpdate !== undefined) item.preventUpdate = preventUpdate
   if (preventDelete !== undefined) item.preventDelete = preventDelete
 }
 
-function nameProblem(stream: string, consumer: string | undefined): string | undefined {
+function findInvalidName(stream: string, consumer: string | undefined): string | undefined {
   try {
     if (stream === '') {
       return consumer === undefined ? 'the name is missing' : 'the name of the stream is missing'

@@ -9,7 +9,7 @@ export type FileCandidate = {
   file: string
   /** The argument: the file itself, or a folder that contains it. */
   path: string
-  found: Asset[]
+  declarations: Asset[]
   /** The files from which it reads values of keys. */
   valueFiles: string[]
 }
@@ -24,7 +24,7 @@ export function selectFiles<T extends FileCandidate>(all: T[], reporter: Reporte
   const manifests = withoutValueFiles(all, reporter)
   const folders = new Set(manifests.filter(({file, path}) => file !== path).map(({path}) => path))
   const skipped = new Set(
-    [...folders].flatMap((folder) => findOverrides(folder, manifests, reporter)),
+    [...folders].flatMap((folder) => findSkippedFiles(folder, manifests, reporter)),
   )
   return manifests.filter((one) => !skipped.has(one))
 }
@@ -35,9 +35,9 @@ function withoutValueFiles<T extends FileCandidate>(all: T[], reporter: Reporter
       valueFiles.map(realPath).filter((value) => value !== realPath(file)),
     ),
   )
-  return all.filter(({file, path, found}) => {
+  return all.filter(({file, path, declarations}) => {
     if (file === path || !values.has(realPath(file))) return true
-    if (found.length > 0) {
+    if (declarations.length > 0) {
       reporter.notice(`${file}: used only as the value of a key; to apply it too, add -f ${file}`)
     }
     return false
@@ -45,44 +45,59 @@ function withoutValueFiles<T extends FileCandidate>(all: T[], reporter: Reporter
 }
 
 /**
- * The files to leave out of a folder if other arguments name files in its subfolders:
- * `-f nats -f nats/envs/prod.yaml`. Those are read in the place of their own argument. Other
- * subfolders that override the folder are for other environments.
+ * Returns all files in the subfolders of a folder if another argument names some of them, as in
+ * `-f nats -f nats/envs/prod.yaml`, and otherwise none. The named files are still read, in the
+ * place of their own argument. The unnamed ones count as files of other environments if their
+ * subfolder overrides something at the top level of the folder.
+ *
+ * @throws UsageError for an unnamed file in any other subfolder
  */
-function findOverrides(folder: string, all: FileCandidate[], reporter: Reporter): FileCandidate[] {
+function findSkippedFiles(
+  folder: string,
+  all: FileCandidate[],
+  reporter: Reporter,
+): FileCandidate[] {
+  // Undefined for a file at the top level of the folder.
   const subfolderName = ({file}: FileCandidate) => relative(folder, file).split(sep).slice(0, -1)[0]
-  const own = all.filter(({path}) => path === folder)
-  const nested = own.filter(subfolderName)
-  const inner = all.filter(({path}) => resolve(path).startsWith(join(resolve(folder), sep)))
-  const named = new Set(inner.filter(subfolderName).map(({file}) => resolve(file)))
-  if (named.size === 0) return []
-
-  const base = new Set(
-    own.filter((one) => !subfolderName(one)).flatMap(({found}) => found.map(formatAssetTitle)),
+  const ofFolder = all.filter(({path}) => path === folder)
+  const inSubfolders = ofFolder.filter(subfolderName)
+  const ofInnerArguments = all.filter(({path}) =>
+    resolve(path).startsWith(join(resolve(folder), sep)),
   )
-  const overriding = new Set(
-    nested
-      .filter(({found}) => found.some((one) => base.has(formatAssetTitle(one))))
+  const namedFiles = new Set(ofInnerArguments.filter(subfolderName).map(({file}) => resolve(file)))
+  if (namedFiles.size === 0) return []
+
+  const topLevelTitles = new Set(
+    ofFolder
+      .filter((one) => !subfolderName(one))
+      .flatMap(({declarations}) => declarations.map(formatAssetTitle)),
+  )
+  const environmentFolders = new Set(
+    inSubfolders
+      .filter(({declarations}) =>
+        declarations.some((one) => topLevelTitles.has(formatAssetTitle(one))),
+      )
       .map(subfolderName),
   )
 
-  const others = nested.filter(({file}) => !named.has(resolve(file)))
-  const unclear = others.find((one) => !overriding.has(subfolderName(one)))
-  if (unclear) {
-    // The first release read no subfolders, the second one all of them.
+  const unnamed = inSubfolders.filter(({file}) => !namedFiles.has(resolve(file)))
+  const ambiguous = unnamed.find((one) => !environmentFolders.has(subfolderName(one)))
+  if (ambiguous) {
+    // The first release read no subfolders, and the second one all of them, so an existing command
+    // line can mean either.
     throw new UsageError(
-      `-f is ambiguous: it does not name ${unclear.file}, but names other files in the subfolders of ${folder}`,
+      `-f is ambiguous: it does not name ${ambiguous.file}, but names other files in the subfolders of ${folder}`,
       `to include the file, add it or its folder with -f; to exclude it, list the files in ${folder} instead of the folder`,
     )
   }
 
-  if (others.length > 0) {
+  if (unnamed.length > 0) {
     reporter.notice(
-      `ignored files of other environments: ${others.map(({file}) => file).join(', ')}`,
+      `ignored files of other environments: ${unnamed.map(({file}) => file).join(', ')}`,
     )
   }
 
-  return nested
+  return inSubfolders
 }
 
 function realPath(file: string): string {

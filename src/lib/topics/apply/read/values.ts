@@ -1,3 +1,7 @@
+// Reads the values of fields from a YAML or JSON document. A mistake is not thrown, but added to
+// the document as a fault, so that all mistakes can be shown together. The readers of single values
+// then return undefined. Null is a valid value, and resets a field to its default.
+
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, isInteger, parseInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
@@ -24,10 +28,10 @@ export type Dialect = (fields: Fields) => Map<string, string>
 
 /** Creates a dialect that computes the names of each table of fields once. */
 export function createDialect(namesOf: (fields: Fields) => {[written: string]: string}): Dialect {
-  const known = new WeakMap<Fields, Map<string, string>>()
+  const cache = new WeakMap<Fields, Map<string, string>>()
   return (fields) => {
-    const names = known.get(fields) ?? new Map(Object.entries(namesOf(fields)))
-    known.set(fields, names)
+    const names = cache.get(fields) ?? new Map(Object.entries(namesOf(fields)))
+    cache.set(fields, names)
     return names
   }
 }
@@ -58,7 +62,7 @@ export function readProtection(
 ): Protection {
   const read = (name: string) => {
     const entry = entries.get(name)
-    if (!entry || refuseBlank(source, entry)) return undefined
+    if (!entry || addFaultIfBlank(source, entry)) return undefined
     return (readScalar(source, entry, 'flag', name) as boolean | null | undefined) ?? undefined
   }
   return {preventUpdate: read(update), preventDelete: read(remove)}
@@ -81,28 +85,28 @@ export function writeProtection(
  * of a field that is not text.
  *
  * @param what the owner of the fields in errors: `a stream`
- * @param others keys that the caller reads
+ * @param callerKeys keys that the caller reads
  */
 export function readConfigFields(
   source: FileSource,
   value: YamlValue,
   fields: Fields,
   what: string,
-  others: readonly string[] = [],
+  callerKeys: readonly string[] = [],
 ): Json {
   const {document, dialect} = source
   const names = dialect(fields)
   const entries = document.entries(value, what)
-  document.checkKeys(entries, [...names.keys(), ...others], what, '', (key) =>
+  document.checkKeys(entries, [...names.keys(), ...callerKeys], what, '', (key) =>
     findKey(key, fields, names),
   )
 
   const config: Json = {}
   for (const entry of entries.values()) {
-    const [name, inner] = names.get(entry.key)?.split('.') ?? []
+    const [name, nestedName] = names.get(entry.key)?.split('.') ?? []
     if (name === undefined) continue
 
-    if (!inner && name in config) {
+    if (!nestedName && name in config) {
       document.addFault(entry.keyAt, `${entry.key} is already set in ${what} under another name`)
     }
 
@@ -110,11 +114,11 @@ export function readConfigFields(
     const read = readField(
       source,
       entry,
-      inner ?? name,
-      inner ? getNestedFields(field)[inner]! : field,
+      nestedName ?? name,
+      nestedName ? getNestedFields(field)[nestedName]! : field,
     )
     if (read === undefined) continue
-    config[name] = inner ? {...(config[name] as Json | undefined), [inner]: read} : read
+    config[name] = nestedName ? {...(config[name] as Json | undefined), [nestedName]: read} : read
   }
 
   return config
@@ -122,9 +126,9 @@ export function readConfigFields(
 
 /** The name that a format has for the setting that an unknown key stands for. */
 function findKey(key: string, fields: Fields, names: Map<string, string>): string | undefined {
-  const [field, inner] = findField(key, fields)?.split('.') ?? []
+  const [field, nestedName] = findField(key, fields)?.split('.') ?? []
   const [written] = [...names].findLast(([, name]) => name === field) ?? []
-  return written && inner ? `${inner} below ${written}` : written
+  return written && nestedName ? `${nestedName} below ${written}` : written
 }
 
 const getNestedFields = ({kind}: Field): Fields =>
@@ -141,9 +145,9 @@ const NEVER_EMPTY = [...SUBJECTS, 'discard', 'max_msgs_per_subject']
 
 /**
  * Adds an error if the value is missing, or is an empty text, also after its variables are
- * inserted.
+ * inserted. Returns whether it added one.
  */
-function refuseBlank(source: FileSource, entry: YamlEntry): boolean {
+function addFaultIfBlank(source: FileSource, entry: YamlEntry): boolean {
   const {document} = source
   const {key, at} = entry
   if (document.isList(entry) || document.isMapping(entry)) return false
@@ -174,12 +178,12 @@ function readField(source: FileSource, entry: YamlEntry, name: string, {kind}: F
   // A filter that is empty in the file itself, and not because of a variable, is how other tools
   // write no filter.
   const isNoFilter = FILTERS.includes(name) && document.isBlank(entry)
-  if (NEVER_EMPTY.includes(name) && !isNoFilter && refuseBlank(source, entry)) return undefined
+  if (NEVER_EMPTY.includes(name) && !isNoFilter && addFaultIfBlank(source, entry)) return undefined
   if (document.isNull(entry)) return null
 
   const read = readValue(source, entry, kind, key)
   if (SUBJECTS.includes(name)) {
-    for (const subject of [read].flat()) checkWritten(source, entry, subject)
+    for (const subject of [read].flat()) checkWrittenSubject(source, entry, subject)
   }
 
   return read
@@ -189,7 +193,11 @@ function readField(source: FileSource, entry: YamlEntry, name: string, {kind}: F
  * Adds an error for a subject that a server refuses, or that was probably meant as several
  * subjects.
  */
-function checkWritten({document, reporter}: FileSource, entry: YamlEntry, subject: unknown): void {
+function checkWrittenSubject(
+  {document, reporter}: FileSource,
+  entry: YamlEntry,
+  subject: unknown,
+): void {
   const {key, at} = entry
   // Other values were reported already.
   if (typeof subject !== 'string' || subject === '') return
@@ -246,7 +254,7 @@ function readList(
   const item = kind === 'texts' ? 'text' : 'duration'
   if (!document.isList(value)) {
     const words = readTextValue(source, value, name)?.split(/[\s,]+/) ?? []
-    return words.filter(Boolean).map((word) => convertChecked(source, value, word, item, name))
+    return words.filter(Boolean).map((word) => parseAndCheck(source, value, word, item, name))
   }
 
   return document.items(value, name).map((one) => {
@@ -275,7 +283,7 @@ function readSource(source: FileSource, value: YamlValue, fields: Fields, name: 
   const {document} = source
   const read = readConfigFields(source, value, fields, name, ['domain'])
   const entry = document.isMapping(value) ? document.entries(value, name).get('domain') : undefined
-  if (!entry || refuseBlank(source, entry)) return read
+  if (!entry || addFaultIfBlank(source, entry)) return read
 
   try {
     return expandDomain({...read, domain: readScalar(source, entry, 'text', 'domain')})
@@ -291,31 +299,32 @@ function readScalar(source: FileSource, value: YamlValue, kind: FieldKind, name:
   if (source.document.isNull(value)) return null
   const text = readTextValue(source, value, name)
   if (text === undefined || kind === 'text' || kind === 'name') {
-    return text && checked(source, value, text, kind, name)
+    return text && validOrAddFaults(source, value, text, kind, name)
   }
-  return text.trim() === '' ? null : convertChecked(source, value, text.trim(), kind, name)
+  return text.trim() === '' ? null : parseAndCheck(source, value, text.trim(), kind, name)
 }
 
-function convertChecked(
+/** Reads a text that is not empty as a value of this kind. */
+function parseAndCheck(
   source: FileSource,
   value: YamlValue,
   text: string,
   kind: FieldKind,
   name: string,
 ): unknown {
-  const problem = ambiguity(source, text, kind)
+  const problem = describeAmbiguity(source, text, kind)
   if (kind === 'time' && toRfc3339(text) && !hasZone(text)) {
     source.reporter.notice(
       `${name}: ${text} has no time zone and is read as local time; write it like 2026-01-02T03:04:05Z`,
     )
   }
 
-  if (!problem) return checked(source, value, convert(text, kind) ?? text, kind, name)
+  if (!problem) return validOrAddFaults(source, value, parseText(text, kind) ?? text, kind, name)
   source.document.addFault(value.at, `${name}: ${problem}`)
   return undefined
 }
 
-function checked(
+function validOrAddFaults(
   {document}: FileSource,
   {at}: YamlValue,
   read: unknown,
@@ -337,7 +346,11 @@ const hasZone = (time: string) =>
   time.startsWith('@') || /(Z|[+-]\d\d:?\d\d)$/i.test(time.slice('2026-01-02'.length))
 
 /** Describes why a value is probably meant differently than it would be read. */
-function ambiguity({document}: FileSource, text: string, kind: FieldKind): string | undefined {
+function describeAmbiguity(
+  {document}: FileSource,
+  text: string,
+  kind: FieldKind,
+): string | undefined {
   if (kind === 'duration') {
     const number = parseInteger(text)
     if (number === undefined || number <= 0 || number >= MIN_NANOSECONDS || document.isJson) {
@@ -346,7 +359,7 @@ function ambiguity({document}: FileSource, text: string, kind: FieldKind): strin
     return `${text} has no unit and would be nanoseconds; write ${text}s${number < 1e6 ? '' : ` or ${text}ms`}`
   }
 
-  // In some countries, 1.000 is a thousand.
+  // In some countries, 1.000 is a thousand. So digits after a dot are refused, except for `.0`.
   if (typeof kind === 'object' && 'least' in kind && /^\d[\d.]*\.(?!0$)\d+$/.test(text)) {
     return `${text} is not a whole number; write it without a dot, or with a unit such as 1.5k`
   }
@@ -354,7 +367,8 @@ function ambiguity({document}: FileSource, text: string, kind: FieldKind): strin
   return undefined
 }
 
-function convert(written: string, kind: FieldKind): unknown {
+/** Returns undefined if the text is not a value of this kind. */
+function parseText(written: string, kind: FieldKind): unknown {
   const text = /^unlimited$/i.test(written) ? '-1' : written
   if (kind === 'flag') return /^(true|false)$/i.test(text) ? /^t/i.test(text) : undefined
   if (kind === 'duration') {
