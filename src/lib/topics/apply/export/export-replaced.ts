@@ -5,7 +5,7 @@ import {findPipeOrDevice, readNamedText} from '#core/os/files.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 import {isMarked} from '../plan/protection.ts'
-import type {Declaration} from '../read/kubernetes.ts'
+import type {Declaration} from '../read/declaration.ts'
 import {readFile} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 

@@ -1,13 +1,21 @@
 import {findSimilarWord} from '#core/base/flag-words.ts'
+import type {Json} from '#core/base/json.ts'
 import {joinWithAnd, quote, quoteForShell} from '#core/base/text.ts'
 import type {YamlEntry, YamlValue} from '#core/documents/yaml.ts'
 import {KV, OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {bucketFields} from '../config/configure.ts'
+import type {Declaration, DeclarationKind} from './declaration.ts'
 import {type KeySource, readKeys} from './keys.ts'
-import {type Declaration, isResource, readResource} from './kubernetes.ts'
-import {createDialect, readConfigFields, readProtection, readTextValue} from './values.ts'
+import {isResource, readResource} from './kubernetes.ts'
+import {
+  createDialect,
+  type FileSource,
+  readConfigFields,
+  readProtection,
+  readTextValue,
+} from './values.ts'
 
 /** Our format has the names of `stream info --json`, and shorter names for common fields. */
 const dialect = createDialect((fields) => {
@@ -146,7 +154,7 @@ function readInfo(source: FileReading, config: YamlEntry, stream?: YamlEntry): D
     STREAM_FIELDS,
     'the configuration of the stream',
   )
-  return [{stream: String(read.name ?? ''), config: read, at: config.at}]
+  return [{kind: 'stream', stream: String(read.name ?? ''), config: read, at: config.at}]
 }
 
 /** Reads a file of `consumer add --output`, to which people add the name of the stream. */
@@ -174,9 +182,10 @@ function readConsumer(source: FileReading, value: YamlValue, stream: string): De
   )
 
   const consumer = String(read.name ?? read.durable_name ?? '')
-  return {stream, consumer, config: {durable_name: null, ...read}, at: value.at}
+  return {kind: 'consumer', stream, consumer, config: {durable_name: null, ...read}, at: value.at}
 }
 
+/** Reads a stream, bucket or object store, followed by its consumers. */
 function readStream(
   source: FileReading,
   item: YamlValue,
@@ -184,45 +193,43 @@ function readStream(
 ): Declaration[] {
   const {document} = source
   const sectionSource = {...source, dialect}
-  const additionKeys = [...PROTECTION, 'consumers', ...(prefix === KV.prefix ? ['keys'] : [])]
-  const read = readConfigFields(sectionSource, item, STREAM_FIELDS, what, additionKeys)
+  const isBucket = prefix === KV.prefix
+  const additionKeys = [...PROTECTION, 'consumers', ...(isBucket ? ['keys'] : [])]
+  const fields = readConfigFields(sectionSource, item, STREAM_FIELDS, what, additionKeys)
   const entries = document.entries(item, what)
 
   // An invalid name was reported already.
-  if (entries.has('name') && read.name === undefined) return []
-  const stream = `${prefix}${read.name ?? ''}`
+  if (entries.has('name') && fields.name === undefined) return []
+  const stream = `${prefix}${fields.name ?? ''}`
   const fault = (problem: string) => document.addFault(item.at, problem)
-  const config = prefix ? bucketFields(stream, read, fault) : read
-  const keys = additionKeys.includes('keys') ? entries.get('keys') : undefined
+  const config = prefix ? bucketFields(stream, fields, fault) : fields
+  const keys = isBucket ? entries.get('keys') : undefined
+  const hasAdditions = additionKeys.some((key) => entries.has(key))
 
-  const ofStream = {
+  const ofStream: Declaration = {
+    kind: classifyStream(fields, hasAdditions),
     stream,
     config,
     keys: keys && readKeys(source, keys),
-    isAddition: entries.size > 1 && Object.keys(read).length === 1,
     at: item.at,
     ...readProtection(sectionSource, entries, PROTECTION),
   }
 
   const consumers = entries.get('consumers')
-  if (!consumers) return [ofStream]
+  const items = consumers ? readItems(source, consumers) : []
+  return [ofStream, ...items.map((one) => readNestedConsumer(sectionSource, one, stream))]
+}
 
-  const ofConsumers = readItems(source, consumers).map((entry): Declaration => {
-    const read = readConfigFields(sectionSource, entry, CONSUMER_FIELDS, 'a consumer', [
-      ...PROTECTION,
-    ])
-    const protection = readProtection(
-      sectionSource,
-      document.entries(entry, 'a consumer'),
-      PROTECTION,
-    )
-    return {
-      stream,
-      consumer: String(read.name ?? read.durable_name ?? ''),
-      config: read,
-      at: entry.at,
-      ...protection,
-    }
-  })
-  return [ofStream, ...ofConsumers]
+function classifyStream(fields: Json, hasAdditions: boolean): DeclarationKind {
+  const hasSettings = Object.keys(fields).some((field) => field !== 'name')
+  if (hasSettings) return 'stream'
+  return hasAdditions ? 'addition' : 'bareStream'
+}
+
+/** Reads an item of the `consumers` of a stream. */
+function readNestedConsumer(source: FileSource, item: YamlValue, stream: string): Declaration {
+  const config = readConfigFields(source, item, CONSUMER_FIELDS, 'a consumer', PROTECTION)
+  const protection = readProtection(source, source.document.entries(item, 'a consumer'), PROTECTION)
+  const consumer = String(config.name ?? config.durable_name ?? '')
+  return {kind: 'consumer', stream, consumer, config, at: item.at, ...protection}
 }

@@ -2,35 +2,13 @@ import type {Json} from '#core/base/json.ts'
 import type {YamlEntry, YamlValue} from '#core/documents/yaml.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {bucketFields} from '../config/configure.ts'
-import type {Keys} from './keys.ts'
+import type {Declaration} from './declaration.ts'
 import {API_GROUP, PROTECTION, RESOURCES, type Resource} from './kubernetes-fields.ts'
-import {CONNECTION_FIELDS, type FileTarget, readTarget} from './targets.ts'
-import {
-  type FileSource,
-  type Protection,
-  readConfigFields,
-  readProtection,
-  readTextValue,
-} from './values.ts'
+import {CONNECTION_FIELDS, readTarget} from './targets.ts'
+import {type FileSource, readConfigFields, readProtection, readTextValue} from './values.ts'
 
 /** Resources of the controller that configure nothing on a server. */
 const OTHERS = ['Account', 'StreamTemplate']
-
-/** The configuration of a stream, or of a consumer with the name of its stream. */
-export type Declaration = Protection & {
-  stream: string
-  consumer?: string
-  config: Json
-  /** The keys of a bucket. */
-  keys?: Keys
-  /** Has consumers, keys or a protection, but no settings: another file may define the stream. */
-  isAddition?: boolean
-  at: number
-  /** Where the controller for Kubernetes would create it. */
-  target?: FileTarget
-  /** The namespace and name of the resource. */
-  resource?: string
-}
 
 /**
  * Reads a resource, or a list of them as kubectl prints it. Other resources are skipped, because
@@ -120,6 +98,7 @@ function readSpec(
     const fault = (problem: string) => document.addFault(spec.at, problem)
     return {
       ...found,
+      kind: 'stream',
       stream,
       config: prefix ? bucketFields(stream, config, fault, {isManifest: true}) : config,
     }
@@ -128,6 +107,7 @@ function readSpec(
   const stream = entries.get('streamName')
   return {
     ...found,
+    kind: 'consumer',
     stream: (stream && readTextValue(source, stream, 'streamName')) ?? '',
     consumer: String(config.durable_name ?? config.name ?? ''),
   }

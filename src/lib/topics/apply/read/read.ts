@@ -1,22 +1,21 @@
 import {dirname, resolve} from 'node:path'
 import {CliError, UsageError} from '#core/base/errors.ts'
-import {groupBy} from '#core/base/group.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {YamlDocument} from '#core/documents/yaml.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {withoutPastPause} from '#core/jetstream/config/consumer-fields.ts'
-import {sameValue} from '#core/jetstream/config/fields.ts'
 import {ownMetadata} from '#core/jetstream/config/metadata.ts'
 import {inputName, readInputText} from '#core/message/stdin.ts'
 import {readNamedBytes} from '#core/os/files.ts'
 import {forwardTo, type Reporter} from '#core/output/reporter.ts'
 import {overrideFields} from '../config/configure.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
+import {isStreamDefinition, type LocatedDeclaration} from './declaration.ts'
 import {expandPath} from './files.ts'
 import {type FileReading, readRoot} from './format.ts'
 import {type Keys, MAX_VALUE_SIZE} from './keys.ts'
-import type {Declaration} from './kubernetes.ts'
+import {describeOverrides} from './overrides.ts'
 import {type FileCandidate, selectFiles} from './select-files.ts'
 import {selectTarget} from './targets.ts'
 import type {Protection} from './values.ts'
@@ -35,7 +34,8 @@ export type WantedStream = Protection & {
   config?: Json
   consumers: Map<string, WantedConsumer>
   keys?: Keys
-  isAddition?: boolean
+  /** The files have only consumers, keys or a protection for it, so it may be defined elsewhere. */
+  hasOnlyAdditions?: boolean
 }
 /** By the name of the stream. */
 export type Wanted = Map<string, WantedStream>
@@ -51,9 +51,6 @@ type Options = {
   /** Receives the paths of files with values of keys. */
   opened?: (file: string) => void
 }
-
-/** `argument` is the index of the path on the command line that leads to the file. */
-type LocatedDeclaration = Located & {file: string; argument: number}
 
 /**
  * Reads files, folders and stdin (`-`). The fields of a later file override those of an earlier one
@@ -105,41 +102,6 @@ export async function readManifests(paths: string[], options: Options): Promise<
 
   for (const warning of describeOverrides(selected, paths)) options.reporter.warn(warning)
   return merge(selected)
-}
-
-/** In a folder, only the order of the names decides which file wins, unless one has its own -f. */
-function describeOverrides(all: LocatedDeclaration[], paths: string[]): string[] {
-  const isNamed = ({file}: LocatedDeclaration) =>
-    paths.some((path) => resolve(path) === resolve(file))
-  return [...groupBy(all, formatAssetTitle)].flatMap(([title, same]) =>
-    same.flatMap((later, i) => {
-      const rivals = same.slice(0, i).filter(({argument}) => argument === later.argument)
-      if (rivals.length === 0 || isNamed(later)) return []
-      const replaced = same.slice(i + 1).flatMap((other) => [...listValues(other).keys()])
-      const final = [...listValues(later)].filter(([field]) => !replaced.includes(field))
-      const loser = rivals.find((earlier) => {
-        // Files rarely name the default storage.
-        const old = new Map([['storage', 'file'], ...listValues(earlier)])
-        if (earlier.isAddition) old.delete('storage')
-        return final.some(([field, value]) => old.has(field) && !sameValue(old.get(field), value))
-      })
-      if (!loser) return []
-      return `${title}: ${later.file} overrides ${loser.file}; move it to another folder, or give it its own -f`
-    }),
-  )
-}
-
-/** Everything that a later file can override. */
-function listValues({
-  config,
-  keys,
-  preventDelete,
-  preventUpdate,
-}: LocatedDeclaration): Map<string, unknown> {
-  const {filter_subject: filter, filter_subjects: filters = filter && [filter], ...rest} = config
-  const values = new Map(Object.entries<unknown>({...rest, filters, preventDelete, preventUpdate}))
-  for (const [key, value] of keys ?? []) values.set(`key ${key}`, value.toString('base64'))
-  return new Map([...values].filter(([, value]) => value !== undefined))
 }
 
 /** Errors and notices are kept until it is known whether the file is configuration. */
@@ -194,15 +156,12 @@ async function readCandidate(
 const isTemplate = (text: string) =>
   /\{\{(-|\s*([.$]|\/\*|(if|range|with|include|end|template|define|toYaml)\b))/.test(text)
 
-/** `place` is the file, line and column for errors. */
-type Located = Declaration & {place: string}
-
 /** Reads the documents of a file. `problems` are its errors. */
 export function readFile(
   text: string,
   file: string,
   {env, reporter, context, opened}: Options,
-): {declarations: Located[]; problems: string[]} {
+): {declarations: Omit<LocatedDeclaration, 'file' | 'argument'>[]; problems: string[]} {
   const shown = file === '-' ? 'stdin' : file
   try {
     const document = YamlDocument.ofMany(text, shown, HINT)
@@ -270,7 +229,8 @@ function findRepetition(
 /** Later fields override earlier ones. */
 function merge(all: LocatedDeclaration[]): Wanted {
   const wanted: Wanted = new Map()
-  for (const {stream, consumer, config, keys, isAddition = false, ...protection} of all) {
+  const definedStreams = new Set(all.filter(isStreamDefinition).map(({stream}) => stream))
+  for (const {stream, consumer, config, keys, ...protection} of all) {
     const wantedStream: WantedStream = wanted.get(stream) ?? {consumers: new Map()}
     wanted.set(stream, wantedStream)
     const {name: _, ...fields} = withoutPastPause(config)
@@ -279,7 +239,7 @@ function merge(all: LocatedDeclaration[]): Wanted {
     if (consumer === undefined) {
       overrideProtection(wantedStream, protection)
       wantedStream.config = overrideFields(wantedStream.config, fields)
-      wantedStream.isAddition = isAddition && wantedStream.isAddition !== false
+      wantedStream.hasOnlyAdditions = !definedStreams.has(stream)
       if (keys) wantedStream.keys = new Map([...(wantedStream.keys ?? []), ...keys])
     } else {
       const wantedConsumer: WantedConsumer = wantedStream.consumers.get(consumer) ?? {
