@@ -5,11 +5,13 @@ import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {shortList} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
+/** The names on the command line. Without a stream, a file of `apply` must have only one. */
 type Names = {stream?: string; consumer?: string}
 
 /**
  * Reads the file of `edit --config`: a configuration as `add` takes it, or else a file of `apply`.
  *
+ * @param fields `STREAM_FIELDS` or `CONSUMER_FIELDS`, which also tells what is being edited
  * @throws UsageError
  */
 export async function readEditFile(
@@ -45,12 +47,13 @@ async function readManifest(
 ): Promise<ConfigFile> {
   const {readManifests} = await import('./read.ts')
   const wanted = await readManifests([path], {env: process.env, reporter: reporter.evenWithJson()})
-  const {stream = wanted.size === 1 ? [...wanted.keys()][0] : undefined, consumer = ''} = names
-  const found = wanted.get(stream ?? '')
+  const onlyStream = wanted.size === 1 ? [...wanted.keys()][0] : undefined
+  const {stream = onlyStream, consumer = ''} = names
+  const wantedStream = wanted.get(stream ?? '')
   const isStream = fields === STREAM_FIELDS
-  const given = isStream ? found?.config : found?.consumers.get(consumer)?.config
+  const given = isStream ? wantedStream?.config : wantedStream?.consumers.get(consumer)?.config
   if (!given) {
-    const defined = [...(found && !isStream ? found.consumers : wanted).keys()]
+    const defined = [...(wantedStream && !isStream ? wantedStream.consumers : wanted).keys()]
     throw new UsageError(
       `--config: ${path} does not define this ${isStream ? 'stream' : 'consumer'}`,
       `give the name of one that it defines: ${shortList(defined).join(', ')}`,

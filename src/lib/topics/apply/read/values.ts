@@ -298,8 +298,9 @@ function readSource(source: FileSource, value: YamlValue, fields: Fields, name: 
 function readScalar(source: FileSource, value: YamlValue, kind: FieldKind, name: string): unknown {
   if (source.document.isNull(value)) return null
   const text = readTextValue(source, value, name)
-  if (text === undefined || kind === 'text' || kind === 'name') {
-    return text && validOrAddFaults(source, value, text, kind, name)
+  if (text === undefined) return undefined
+  if (kind === 'text' || kind === 'name') {
+    return text === '' ? '' : validOrAddFaults(source, value, text, kind, name)
   }
   return text.trim() === '' ? null : parseAndCheck(source, value, text.trim(), kind, name)
 }
@@ -319,9 +320,13 @@ function parseAndCheck(
     )
   }
 
-  if (!problem) return validOrAddFaults(source, value, parseText(text, kind) ?? text, kind, name)
-  source.document.addFault(value.at, `${name}: ${problem}`)
-  return undefined
+  if (problem) {
+    source.document.addFault(value.at, `${name}: ${problem}`)
+    return undefined
+  }
+
+  // A text that cannot be parsed is checked as it is, which reports what the field expects.
+  return validOrAddFaults(source, value, parseText(text, kind) ?? text, kind, name)
 }
 
 function validOrAddFaults(
@@ -342,6 +347,8 @@ function validOrAddFaults(
  */
 const MIN_NANOSECONDS = 100_000_000
 
+const isIntegerKind = (kind: FieldKind) => typeof kind === 'object' && 'least' in kind
+
 const hasZone = (time: string) =>
   time.startsWith('@') || /(Z|[+-]\d\d:?\d\d)$/i.test(time.slice('2026-01-02'.length))
 
@@ -360,7 +367,7 @@ function describeAmbiguity(
   }
 
   // In some countries, 1.000 is a thousand. So digits after a dot are refused, except for `.0`.
-  if (typeof kind === 'object' && 'least' in kind && /^\d[\d.]*\.(?!0$)\d+$/.test(text)) {
+  if (isIntegerKind(kind) && /^\d[\d.]*\.(?!0$)\d+$/.test(text)) {
     return `${text} is not a whole number; write it without a dot, or with a unit such as 1.5k`
   }
 
@@ -377,7 +384,7 @@ function parseText(written: string, kind: FieldKind): unknown {
   if (kind === 'time') return toRfc3339(text)
   if (typeof kind === 'string') return text
 
-  if ('least' in kind) {
+  if (isIntegerKind(kind)) {
     // 1_000_000 and 1e+06 are numbers in other YAML readers and writers.
     const number = text.replace(/(?<=\d)_(?=\d{3})/g, '').replace(/e\+0*(?=\d)/i, 'e')
     return (
