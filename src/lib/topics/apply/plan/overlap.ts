@@ -24,15 +24,22 @@ export async function markOverlaps(api: JetStreamApi, changes: Change[]): Promis
     if (change.action === 'create') created.add(subject, change)
   }
 
+  /** Whether a stream that stores a subject now will still do so after its own change, if any. */
+  const keepsSubject = (name: string, subject: string) => {
+    const change = byName.get(name)
+    if (!change || change.forbidden) return true
+    return listStoredSubjects(change.after).some((one) => overlap(one, subject))
+  }
+
   await forEachConcurrently(gained, CONCURRENCY.requests, async ({change, subject}) => {
-    // The server refuses an overlap itself, but a stream that is created again is deleted by then.
-    const asking = change.action === 'recreate' ? api : api.asOptional
-    const existing = (await asking.ifPermitted((api) => streamNames(api, subject))) ?? []
-    const owner = existing.find((name) => {
-      const other = byName.get(name)
-      const remaining = other && !other.forbidden ? listStoredSubjects(other.after) : [subject]
-      return name !== change.stream && remaining.some((one) => overlap(one, subject))
-    })
+    // The server refuses an overlap itself, so this request is optional. But a stream that is
+    // created again is deleted by then, so for it the request is also sent with --minimal-requests.
+    // If the user may not send it, no owner is found.
+    const ownersApi = change.action === 'recreate' ? api : api.asOptional
+    const presentOwners = (await ownersApi.ifPermitted((api) => streamNames(api, subject))) ?? []
+    const owner = presentOwners.find(
+      (name) => name !== change.stream && keepsSubject(name, subject),
+    )
 
     const other = findOtherChange(created.overlapping(subject), change)
     if (owner !== undefined) change.problem ??= `${subject} is already stored by stream ${owner}`
@@ -54,12 +61,12 @@ function findOtherChange(
  * streams that exchange subjects, because the server cannot change them at the same time.
  */
 function markMoves(streams: StreamChange[]): void {
-  const releasing = createReleaseFinder(streams)
+  const findReleasingChanges = createReleaseFinder(streams)
   for (const change of streams) {
-    const owners = releasing(change)
+    const owners = findReleasingChanges(change)
     if (owners.length === 0) continue
     change.previousOwners = owners.map(({stream}) => stream).sort()
-    const cycle = findCycle(change, releasing)
+    const cycle = findCycle(change, findReleasingChanges)
     if (cycle) change.problem ??= exchangeProblem(change, cycle)
   }
 }
@@ -70,13 +77,13 @@ function markMoves(streams: StreamChange[]): void {
  */
 function findCycle(
   change: StreamChange,
-  releasing: (change: StreamChange) => StreamChange[],
+  findReleasingChanges: (change: StreamChange) => StreamChange[],
 ): StreamChange[] | undefined {
   const seen = new Set<StreamChange>()
   const follow = (one: StreamChange): StreamChange[] | undefined => {
     if (seen.has(one)) return one === change ? [] : undefined
     seen.add(one)
-    for (const other of releasing(one)) {
+    for (const other of findReleasingChanges(one)) {
       const others = follow(other)
       if (others) return [one, ...others]
     }
