@@ -48,11 +48,8 @@ export function findEssentialFields(asset: Asset, config: Json, options: Options
   const essential = Object.fromEntries(differingNames.map((name) => [name, valueToWrite(name)]))
 
   // The defaults of some fields depend on others, so add what `configure` does not reproduce.
-  for (const {field} of listDifferences(
-    configure(asset, undefined, {...formatDefaults, ...essential}, stream),
-    actual,
-    fields,
-  )) {
+  const reproduced = configure(asset, undefined, {...formatDefaults, ...essential}, stream)
+  for (const {field} of listDifferences(reproduced, actual, fields)) {
     const [name] = field.split('.', 1) as [string]
     essential[name] = valueToWrite(name)
   }

@@ -45,8 +45,8 @@ export function createProtectionFinder(files: ReplacedFile[]): FindProtection {
   }
 
   return (asset, config) => {
-    const {preventUpdate, preventDelete = isMarked(config) || undefined} =
-      ofFiles.get(formatAssetTitle(asset)) ?? {}
+    const {preventUpdate, preventDelete} = ofFiles.get(formatAssetTitle(asset)) ?? {}
+    if (preventDelete === undefined && isMarked(config)) return {preventUpdate, preventDelete: true}
     return {preventUpdate, preventDelete}
   }
 }

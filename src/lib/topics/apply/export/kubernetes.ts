@@ -108,16 +108,18 @@ function describeBucket(config: StreamConfig, names: Names): Described | undefin
 
   const kind = section === 'buckets' ? 'KeyValue' : 'ObjectStore'
   const described = describe(kind, {stream}, config, {name: names[kind].get(bucket)!})
-  const {spec} = described.manifest
+  if (described.lost.length > 0) return undefined
 
-  // The controller derives the other fields of an origin from its name.
-  const origins = (sources ?? []).map((source) => ({name: shortOrigin(source, bucket, true)}))
-  if (mirror && spec.mirror) spec.mirror = {name: shortOrigin(mirror, bucket)}
-  if (spec.sources) spec.sources = origins
-  const isPlain = [spec.mirror as Json | undefined, ...origins].every(
-    (origin) => !isObject(origin?.name),
-  )
-  return described.lost.length === 0 && isPlain ? described : undefined
+  // The controller derives the other fields of an origin from its name. So a bucket cannot have an
+  // origin that `shortOrigin` does not reduce to a name.
+  const mirrorName = mirror && shortOrigin(mirror, bucket)
+  const sourceNames = (sources ?? []).map((source) => shortOrigin(source, bucket, true))
+  if ([mirrorName, ...sourceNames].some(isObject)) return undefined
+
+  const {spec} = described.manifest
+  if (mirror && spec.mirror) spec.mirror = {name: mirrorName}
+  if (spec.sources) spec.sources = sourceNames.map((name) => ({name}))
+  return described
 }
 
 /**
@@ -259,9 +261,10 @@ const NEVER_EXPORTED = CONNECTION_FIELDS.filter((field) => field !== 'jsDomain')
 function hasOnlyExportedFields(content: unknown): content is Manifest {
   if (!isObject(content) || !isObject(content.metadata) || !isObject(content.spec)) return false
   const {apiVersion, kind, metadata, spec, ...others} = content
-  const names = [...Object.keys(others), ...Object.keys(metadata)]
   const isKnown = apiVersion === VERSION && Object.hasOwn(RESOURCES, String(kind))
-  return (
-    isKnown && names.join() === 'name' && !NEVER_EXPORTED.some((field) => field in (spec as Json))
-  )
+  const hasOtherFields =
+    Object.keys(others).length > 0 ||
+    Object.keys(metadata).some((field) => field !== 'name') ||
+    NEVER_EXPORTED.some((field) => field in spec)
+  return isKnown && 'name' in metadata && !hasOtherFields
 }
