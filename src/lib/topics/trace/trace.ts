@@ -1,3 +1,7 @@
+// Each server on the route of a traced message sends a report, called a hop. A trace begins with a
+// probe: a copy of the message that is not delivered, and that does not wait long for missing
+// reports. The final message follows if it is to be delivered, or if reports were missing.
+
 import {createInbox, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -39,57 +43,34 @@ export async function traceMessage(
 
   const inbox = createInbox(inboxPrefix(nc))
   const refused = deferredRejection()
-  let count = 0
-  let started = 0
-  let onHop: (hop: Hop) => void = () => {}
-
+  let latest: TracedMessage | undefined
   const subscription = nc.subscribe(`${inbox}.*`, {
     callback: (error, report) => {
       if (error) return refused.fail(error)
-      const hop = report.subject === `${inbox}.${count}` ? readHop(report.string()) : undefined
-      if (hop) onHop(hop)
+      if (report.subject !== latest?.reportSubject) return
+      const hop = readHop(report.string())
+      if (hop) latest.add(hop)
     },
   })
 
-  /** A probe delivers no message, and stops early if reports are missing. */
-  const send = async (isProbe: boolean): Promise<Hop[]> => {
-    count++
+  const send = (attempt: 'probe' | 'final'): Promise<Hop[]> => {
+    const isProbe = attempt === 'probe'
+    const reportSubject = `${inbox}.${isProbe ? 1 : 2}`
     const only: HeaderList = deliver && !isProbe ? [] : [['Nats-Trace-Only', 'true']]
-    const block = encodeHeaders([...headers, ['Nats-Trace-Dest', `${inbox}.${count}`], ...only])
-    started = performance.now()
-    const hops: Hop[] = []
-    let cancel = () => {}
-
+    const block = encodeHeaders([...headers, ['Nats-Trace-Dest', reportSubject], ...only])
+    latest = new TracedMessage(nc, reportSubject, {timeout, isProbe})
     nc.publish(subject, data, {headers: encodedHeaders(block)})
-    const ended = new Promise<void>((end) => {
-      cancel = new ResponseWait(nc).after(timeout, end)
-      onHop = (hop) => {
-        hops.push(hop)
-        cancel()
-        const elapsed = performance.now() - started
-        const silence = isProbe ? Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * elapsed) : timeout
-        if (isComplete(hops)) {
-          end()
-        } else {
-          cancel = new ResponseWait(nc).after(
-            Math.max(1, Math.min(silence, timeout - elapsed)),
-            end,
-          )
-        }
-      }
-    })
-
+    const hops = latest.waitForHops(refused.failed)
     // The trace reports missing permissions.
     nc.flush().catch(() => {})
-    await Promise.race([ended, refused.failed]).finally(cancel)
     return hops
   }
 
   try {
     // The probe comes first, because a server behind a gateway may not know our subscription yet,
     // and its first report would be lost.
-    let hops = await send(true)
-    if (hops.length > 0 && (deliver || !isComplete(hops))) hops = await send(false)
+    let hops = await send('probe')
+    if (hops.length > 0 && (deliver || !isComplete(hops))) hops = await send('final')
     const [first, ...others] = hops.sort((a, b) => (a.hop < b.hop ? -1 : 1))
     if (first) return [first, ...others]
   } finally {
@@ -97,7 +78,7 @@ export async function traceMessage(
   }
 
   throw new CliError(
-    `no trace received from the server within ${formatWaitedTime(timeout, started)}`,
+    `no trace received from the server within ${formatWaitedTime(timeout, latest!.started)}`,
     {
       exitCode: ExitCode.Timeout,
       hint: 'raise --timeout to wait longer',
@@ -105,6 +86,50 @@ export async function traceMessage(
   )
 }
 
+type WaitOptions = {timeout: number; isProbe: boolean}
+
+/** Collects the reports about one published message. */
+class TracedMessage {
+  readonly reportSubject: string
+  readonly started = performance.now()
+  private readonly nc: NatsConnection
+  private readonly options: WaitOptions
+  private readonly hops: Hop[] = []
+  private endWait = () => {}
+  private cancelTimer = () => {}
+
+  constructor(nc: NatsConnection, reportSubject: string, options: WaitOptions) {
+    this.nc = nc
+    this.reportSubject = reportSubject
+    this.options = options
+  }
+
+  /** Waits until the route is complete, or the time is up. Call it after publishing. */
+  async waitForHops(refusal: Promise<never>): Promise<Hop[]> {
+    const ended = new Promise<void>((resolve) => {
+      this.endWait = resolve
+    })
+    this.endWaitAfter(this.options.timeout)
+    await Promise.race([ended, refusal]).finally(() => this.cancelTimer())
+    return this.hops
+  }
+
+  add(hop: Hop): void {
+    this.hops.push(hop)
+    this.cancelTimer()
+    const {timeout, isProbe} = this.options
+    const elapsed = performance.now() - this.started
+    const silence = isProbe ? Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * elapsed) : timeout
+    if (isComplete(this.hops)) this.endWait()
+    else this.endWaitAfter(Math.max(1, Math.min(silence, timeout - elapsed)))
+  }
+
+  private endWaitAfter(ms: number): void {
+    this.cancelTimer = new ResponseWait(this.nc).after(ms, this.endWait)
+  }
+}
+
+/** Whether the first server has reported, and each server to which one passed the message on. */
 function isComplete(hops: Hop[]): boolean {
   const reported = new Set(hops.map(({hop}) => hop))
   const isReported = (step: Step) =>
