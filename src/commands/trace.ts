@@ -5,7 +5,8 @@ import {Args, examples, Flags, header, mayBeEmpty} from '#core/flags/flags.ts'
 import {warnOfFileBody} from '#core/message/body-notes.ts'
 import {parseHeaders} from '#core/message/headers.ts'
 import {checkSubject} from '#core/message/subject.ts'
-import {renderRoute, toRoute, traceMessage} from '#topics/trace/trace.ts'
+import {renderRoute} from '#topics/trace/render.ts'
+import {toRoute, traceMessage} from '#topics/trace/trace.ts'
 
 const RESERVED = /^(nats-trace-.*|accept-encoding)$/i
 

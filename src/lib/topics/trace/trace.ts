@@ -9,8 +9,7 @@ import {tryJson} from '#core/base/json.ts'
 import {firstVersion, serverHas} from '#core/base/server-versions.ts'
 import {encodeHeaders, type HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
-import {duration, formatWaitedTime} from '#core/output/human.ts'
-import {type Row, renderRecord} from '#core/output/layout/record.ts'
+import {formatWaitedTime} from '#core/output/human.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {encodedHeaders, inboxPrefix} from '#core/wire/internals.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
@@ -141,7 +140,7 @@ function isComplete(hops: Hop[]): boolean {
  * Kinds of connections in the order of their numbers in the protocol: name, label of their IDs, and
  * arrow.
  */
-const KINDS = {
+export const KINDS = {
   client: ['Client', 'cid', '--C'],
   router: ['Router', 'rid', '-->'],
   gateway: ['Gateway', 'gid', '==>'],
@@ -150,15 +149,15 @@ const KINDS = {
   jetstream: ['JetStream', 'id', '--J'],
   account: ['Account', 'id', '--C'],
 } as const
-type Kind = keyof typeof KINDS
+export type Kind = keyof typeof KINDS
 
-type Connection = {kind: Kind; id: Integer; name?: string}
+export type Connection = {kind: Kind; id: Integer; name?: string}
 
 /**
  * A step of a server, or the error that prevented it. Times are RFC 3339, by the clock of the
  * server.
  */
-type Step = {time: string; error?: string} & (
+export type Step = {time: string; error?: string} & (
   | {type: 'mapping'; to: string}
   /** The message goes to another account, which imports the subject. */
   | {type: 'stream export'; account: string; to: string}
@@ -171,7 +170,7 @@ type Step = {time: string; error?: string} & (
 )
 
 /** The report of one server about a traced message (ADR-41). */
-type Hop = {
+export type Hop = {
   /**
    * '' for the first server, `1.2` for the second server to which the first of its neighbours sent
    * the message.
@@ -251,8 +250,6 @@ const toConnection = ({
   name: name || undefined,
 })
 
-type Route = ReturnType<typeof toRoute>
-
 export function toRoute(subject: string, delivered: boolean, hops: Hop[]) {
   const steps = hops.flatMap((hop) => hop.steps)
   const sent = steps.filter(
@@ -290,7 +287,7 @@ const listUntraced = (hop: Hop, hops: Hop[]): string[] =>
  * Whether another account received the message and did not report it, without `allow_trace` or
  * subscribers. A JetStream step has no account, so it may be the report of that account.
  */
-function entersUntracedAccount(
+export function entersUntracedAccount(
   step: Step,
   {steps}: Hop,
 ): step is Extract<Step, {type: 'stream export' | 'service import'}> {
@@ -299,96 +296,4 @@ function entersUntracedAccount(
     (other) =>
       other.type === 'jetstream' || (other.type === 'egress' && other.account === step.account),
   )
-}
-
-const FAILED = '--X'
-
-/** Formats a route as a tree: the steps of a server, and below them those of the next one. */
-export function renderRoute({subject, delivered, egress, hops}: Route, timestamps = false): string {
-  const lines = renderNext(hops[0]!.hop, hops, timestamps)
-  const counts = Object.entries(egress).map(([kind, count]): Row => [KINDS[kind as Kind][0], count])
-  return [
-    `Tracing message route to subject ${subject}${delivered ? ' with delivery to the final destination' : ''}\n`,
-    ...lines,
-    '\nLegend: Client: --C Router: --> Gateway: ==> Leafnode: ~~> JetStream: --J Error: --X\n',
-    ...(counts.length > 0 ? [renderRecord('Egress Count:', [{rows: counts}])] : []),
-  ].join('\n')
-}
-
-function renderHop(hop: Hop, hops: Hop[], timestamps: boolean, cluster = ''): string[] {
-  const {server, from, error, steps} = hop
-  const stamp = (time: string) => (timestamps ? `[${duration(between(hops[0]!.time, time))}] ` : '')
-  const where = server.cluster === cluster ? '' : ` cluster:${quote(server.cluster)}`
-  const head = `${stamp(hop.time)}${formatConnection(from)}${where} server:${quote(server.name)} version:${quote(server.version)}`
-  const goesOn = steps.some(
-    (step) =>
-      step.type === 'egress' || step.type === 'jetstream' || entersUntracedAccount(step, hop),
-  )
-  const failure = error || (goesOn ? undefined : 'No active interest')
-
-  return [
-    head,
-    ...steps.flatMap((step) => {
-      const [first = '', ...more] = renderStep(step, hop)
-      const next =
-        step.type === 'egress' && step.hop && !step.error
-          ? renderNext(step.hop, hops, timestamps, server.cluster)
-          : []
-      return [stamp(step.time) + first, ...more, ...next.map((line) => `    ${line}`)]
-    }),
-    ...(failure ? [`${FAILED} ${failure}`] : []),
-  ]
-}
-
-function renderNext(next: string, hops: Hop[], timestamps: boolean, cluster = ''): string[] {
-  const received = hops.filter(({hop}) => hop === next)
-  if (received.length === 0) return [`${FAILED} This server did not answer`]
-  return received.flatMap((hop) => renderHop(hop, hops, timestamps, cluster))
-}
-
-function renderStep(step: Step, hop: Hop): string[] {
-  const {error} = step
-  const end = error ? `: ${error}` : ''
-  if (step.type === 'mapping') return [`    Mapping subject:${quote(step.to)}${end}`]
-
-  if (step.type === 'egress') {
-    const queue = step.queue ? ` queue:${quote(step.queue)}` : ''
-    const subject = step.subject ? ` subject:${quote(step.subject)}` : ''
-    return [
-      `${error ? FAILED : KINDS[step.kind][2]} ${formatConnection(step)}${subject}${queue}${end}`,
-    ]
-  }
-
-  if (step.type === 'jetstream') {
-    const stream = `stream:${quote(step.stream)}`
-    if (step.stored) {
-      return [`--J JetStream action:"stored" ${stream} subject:${quote(step.subject)}`]
-    }
-    return [`${FAILED} JetStream ${stream}${end || ': not stored, as no consumer is interested'}`]
-  }
-
-  const {account, to} = step
-  const isExport = step.type === 'stream export'
-  const line = `    ${isExport ? 'Stream Export' : 'Service Import'} account:${quote(account)} subject:${quote(to)}${end}`
-  if (!entersUntracedAccount(step, hop)) return [line]
-
-  const why = isExport
-    ? 'its import has no allow_trace'
-    : 'it has no subscribers, or the export has no allow_trace'
-  return [line, `${FAILED} Not traced in account ${account}: ${why}`]
-}
-
-function formatConnection({kind, name, id}: Connection): string {
-  const [title, label] = KINDS[kind]
-  return `${title}${name ? ` ${quote(name)}` : ''} ${label}:${id}`
-}
-
-const quote = (text: string) => JSON.stringify(text)
-
-/**
- * The difference of RFC 3339 times in milliseconds, to the nanosecond, which Date does not support.
- */
-function between(start: string, end: string): number {
-  const rest = (time: string) => Number(/\.\d{3}(\d+)/.exec(time)?.[1]?.padEnd(6, '0') ?? 0) / 1e6
-  return Date.parse(end) - Date.parse(start) + rest(end) - rest(start) || 0
 }
