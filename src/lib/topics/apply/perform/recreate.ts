@@ -97,10 +97,11 @@ export async function recreateStream(
     })
 
     const old = pairs.map((pair) => ({...pair, after: pair.before}))
-    await createConsumers(api, name, old, announcement)
-    throw new CliError(
-      `could not be created again; its old configuration was restored, but without ${lost}: ${reason}`,
-    )
+    const message = `could not be created again; its old configuration was restored, but without ${lost}: ${reason}`
+    await createConsumers(api, name, old, announcement).catch((consumerError) => {
+      throw new CliError(`${message}; ${describeError(consumerError).message}`)
+    })
+    throw new CliError(message)
   }
 
   await createConsumers(api, name, pairs, announcement)

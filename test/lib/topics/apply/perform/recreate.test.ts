@@ -95,6 +95,17 @@ test('restores the old configuration and all consumers if the new one is refused
   expect(await limitsOf()).toEqual({C: 7, D: 7})
 })
 
+test('reports the lost messages also if a consumer of the restored stream is refused', async () => {
+  const {error} = await recreate({
+    refuses: (subject, {storage}) =>
+      (subject === 'STREAM.CREATE.S' && storage === 'memory') || subject === 'CONSUMER.CREATE.S.D',
+  })
+  expect(error).toBe(
+    'could not be created again; its old configuration was restored, but without 5 messages and the positions of 2 consumers: refused; consumer D is deleted, because it could not be created again: refused',
+  )
+  expect(await limitsOf()).toEqual({C: 7})
+})
+
 test('restores a consumer whose new configuration is refused after the deletion', async () => {
   const refuses = (subject: string, {config}: Json) =>
     subject === 'CONSUMER.CREATE.S.C' && (config as Json).max_deliver === 9
