@@ -1,3 +1,19 @@
+// `server doctor`, `audit analyze`, `lint` and `server check` share this folder. The first three
+// collect facts, which are plain data from live responses, monitoring ports or an archive. The
+// `find` of their checks looks for problems in these facts, and sends no requests. A check of
+// `server check` sends its own requests. The checks of the present state of streams are in
+// `#core/jetstream/health/`, because `stream info` uses them too.
+//
+// The subfolders are layers. Each imports only from those listed below it, and from this file,
+// which has the facts of one server.
+//
+//   audit/        collects and analyzes archives
+//   doctor/       `server doctor`
+//   system/       the facts of all servers, and the rules that doctor and audit share
+//   check/        `server check` and its exporter
+//   lint/         the checks of streams and consumers, by subject in `checks/`
+//   thresholds/   the statuses and thresholds of monitoring
+
 import type {Json} from '#core/base/json.ts'
 import {duration} from '#core/output/human.ts'
 import type {ServerResponse} from '#core/system-api/answer.ts'

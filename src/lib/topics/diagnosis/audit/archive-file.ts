@@ -25,13 +25,16 @@ type Tag = {Name: string; Value: string}
  */
 export class ArchiveFile {
   private readonly path: string
+  /** The path of the hidden file. */
   private readonly draft: string
   private readonly zip = new ZipFile()
   private readonly written: Promise<void>
+  /** The contents that the ZIP library has not read yet. */
   private readonly sources = new Set<Readable>()
   private readonly manifest: {[path: string]: Tag[]} = {}
+  /** The number of answers in each folder. */
   private readonly counts = new Map<string, number>()
-  private isOver = false
+  private isFinished = false
   private failure: Error | undefined
   /**
    * Removes the hidden file when the process exits, because a signal ends it without running
@@ -95,7 +98,7 @@ export class ArchiveFile {
 
   private async add(name: string, tags: Tag[], content: string | Buffer): Promise<void> {
     // An answer can arrive after an interruption.
-    if (this.isOver) return
+    if (this.isFinished) return
 
     if (this.failure) this.fail(this.failure)
     const path = `capture/${name}`
@@ -117,7 +120,7 @@ export class ArchiveFile {
   async finish(): Promise<{bytes: number; files: number}> {
     await this.addNote('manifest.json', toJson(this.manifest, 2))
     const files = Object.keys(this.manifest).length
-    this.isOver = true
+    this.isFinished = true
     this.zip.end()
     await this.written.catch(this.fail)
 

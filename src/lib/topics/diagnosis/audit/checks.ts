@@ -157,8 +157,8 @@ const jetstream = [
     find: ({streams}, {last_seq: share}) =>
       streams.flatMap((stream) =>
         stream.replicas.flatMap(({server, last, at}) => {
-          const before = stream.replicas.filter((other) => !(other.at > at + APART_MS))
-          const highest = maxOfList(before.map((other) => other.last))
+          const notLater = stream.replicas.filter((other) => !(other.at > at + APART_MS))
+          const highest = maxOfList(notLater.map((other) => other.last))
           if (last >= highest * (1 - share)) return []
           const evidence = `${server} is at sequence ${formatNumber(last)}, others at ${formatNumber(highest)}`
           return [{object: formatStreamTitle(stream), evidence}]

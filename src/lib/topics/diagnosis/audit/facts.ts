@@ -1,3 +1,6 @@
+// Reads the facts for `audit analyze` from an archive. A part is a kind of data that an archive may
+// lack, such as its streams. A check whose part is missing is skipped.
+
 import {NotFoundError} from '#core/base/errors.ts'
 import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
 import type {Metadata} from '#core/system-api/archive-format.ts'
@@ -6,24 +9,26 @@ import type {ServerQuestion, Servers} from '#core/system-api/servers.ts'
 import {type Space, space} from '../server-facts.ts'
 import {readSystem, type System} from '../system/system.ts'
 
-const STORED = ['streams', 'consumers'] as const
+const JETSTREAM_PARTS = ['streams', 'consumers'] as const
 /** The parts of an archive that checks need, by the question that they answer. */
-const PARTS = {
+const PARTS_BY_QUESTION = {
   VARZ: ['variables of servers'],
   HEALTHZ: ['health reports'],
   LEAFZ: ['leaf nodes'],
-  JSZ: STORED,
+  JSZ: JETSTREAM_PARTS,
 } as const
-export type Part = (typeof PARTS)[keyof typeof PARTS][number] | 'certificates' | 'accounts'
+export type Part =
+  (typeof PARTS_BY_QUESTION)[keyof typeof PARTS_BY_QUESTION][number] | 'certificates' | 'accounts'
 
 /** Parts that are missing although there are answers, by the option that excluded them. */
-const EXCLUDED: {[option: string]: readonly Part[]} = {
-  details: STORED,
-  streams: STORED,
+const EXCLUDED_PARTS: {[option: string]: readonly Part[]} = {
+  details: JETSTREAM_PARTS,
+  streams: JETSTREAM_PARTS,
   consumers: ['consumers'],
 }
 
 export type AuditFacts = System & {
+  /** The parts that the archive has. */
   parts: Set<Part>
   /** When the archive was gathered, in milliseconds since the epoch. */
   captured: number
@@ -41,19 +46,23 @@ export async function readFacts(
   metadata: Metadata,
 ): Promise<AuditFacts> {
   const parts = new Set<Part>()
-  const silent: AnswerFault[] = metadata.problems.filter((problem) => problem.silent)
+  const missingServers: AnswerFault[] = metadata.problems.filter((problem) => problem.silent)
+  /**
+   * Reads the answers to a question, if the archive has any, and then adds them to `parts`.
+   * Returns the missing servers for one question only, so that each is reported once.
+   */
   const ask = async (
     question: ServerQuestion,
     read: (answer: ServerResponse) => void,
-    found = getParts(question),
+    partsOfAnswer = getParts(question),
   ) => {
     try {
       await archive.ask(question, read)
-      for (const part of found) parts.add(part)
+      for (const part of partsOfAnswer) parts.add(part)
     } catch (error) {
       if (!(error instanceof NotFoundError)) throw error
     }
-    return question.kind === 'VARZ' ? silent : []
+    return question.kind === 'VARZ' ? missingServers : []
   }
 
   const system = await readSystem(ask)
@@ -66,7 +75,7 @@ export async function readFacts(
   })
 
   const limits = await readLimits(ask)
-  for (const part of metadata.left_out.flatMap((option) => EXCLUDED[option] ?? [])) {
+  for (const part of metadata.left_out.flatMap((option) => EXCLUDED_PARTS[option] ?? [])) {
     parts.delete(part)
   }
 
@@ -80,7 +89,7 @@ export async function readFacts(
 }
 
 const getParts = ({kind}: ServerQuestion): readonly Part[] =>
-  kind in PARTS ? PARTS[kind as keyof typeof PARTS] : []
+  kind in PARTS_BY_QUESTION ? PARTS_BY_QUESTION[kind as keyof typeof PARTS_BY_QUESTION] : []
 
 type Ask = (
   question: ServerQuestion,
@@ -109,6 +118,7 @@ async function readLimits(ask: Ask): Promise<AuditFacts['limits']> {
       accounts.set(name, {
         name,
         connections: space(used + connections, conn),
+        // The usage comes from the list of connections, below.
         subscriptions: space(0, subs),
       })
     }
@@ -119,8 +129,8 @@ async function readLimits(ask: Ask): Promise<AuditFacts['limits']> {
     for (const {account, subscriptions} of fitToModel(data.connections, [
       {account: '', subscriptions: 0},
     ])) {
-      const most = accounts.get(account)?.subscriptions
-      if (most) most.used = Math.max(most.used, subscriptions)
+      const busiest = accounts.get(account)?.subscriptions
+      if (busiest) busiest.used = Math.max(busiest.used, subscriptions)
     }
   })
   return [...accounts.values()]

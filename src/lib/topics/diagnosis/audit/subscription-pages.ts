@@ -37,7 +37,11 @@ export class SubscriptionPages {
     return {kind: 'SUBSZ', onePage: true, options: {account, subscriptions: true, offset, limit}}
   }
 
-  /** @returns false for an empty page after the end of the list */
+  /**
+   * Takes the answer to the last request, and so lets `next` continue if there are more pages.
+   *
+   * @returns false for an empty page after the end of the list
+   */
   add(data: Json): boolean {
     const {num_subscriptions: all, subscriptions_list: list} = fitToModel(data, PAGE)
     const isFirst = this.offset === 0

@@ -42,7 +42,7 @@ import {
 } from '../thresholds/status.ts'
 import {defineCheck, ready} from './run.ts'
 
-const FULL = {defaults: {warn: 75, critical: 90}, isLow: false}
+const DEFAULT_SPACE_LIMITS = {defaults: {warn: 75, critical: 90}, isLow: false}
 
 export const jetstream = defineCheck({
   suite: 'jetstream',
@@ -81,8 +81,8 @@ export const jetstream = defineCheck({
       'replica-lag-critical': lag = 200,
     } = options
     const limits = {
-      memory: readLimits(options, 'mem-warn', 'mem-critical', FULL),
-      storage: readLimits(options, 'store-warn', 'store-critical', FULL),
+      memory: readLimits(options, 'mem-warn', 'mem-critical', DEFAULT_SPACE_LIMITS),
+      storage: readLimits(options, 'store-warn', 'store-critical', DEFAULT_SPACE_LIMITS),
       streams: readLimits(options, 'streams-warn', 'streams-critical'),
       consumers: readLimits(options, 'consumers-warn', 'consumers-critical'),
     }
@@ -131,35 +131,40 @@ export function checkUsage(
 ): CheckVerdict {
   const tiers = listTiers(info)
   const usages = tiers.length > 0 ? tiers.map(([, usage]) => usage) : [info]
-  const check = (name: keyof UsageLimits, share: Share | undefined, show: Show) => {
-    const verdict = used(name, info[name], share, limits[name], show)
-    const unchecked = criticalUnless(true, `${name} ${NOT_CHECKED}: the account has no limit`)
-    const isUnlimited = !share && (name !== 'consumers' || streams?.length)
-    return given[name] && isUnlimited ? {...verdict, statuses: [unchecked]} : verdict
+  const check = (name: keyof UsageLimits, quota: Quota | undefined, show: Show) => {
+    const verdict = judgeUsage(name, info[name], quota, limits[name], show)
+    const notCheckedStatus = criticalUnless(
+      true,
+      `${name} ${NOT_CHECKED}: the account has no limit`,
+    )
+    // The quota of consumers is that of a stream, so without streams there is none either.
+    const isUnlimited = !quota && (name !== 'consumers' || streams?.length)
+    return given[name] && isUnlimited ? {...verdict, statuses: [notCheckedStatus]} : verdict
   }
   return merged([
-    check('memory', fullest(usages, 'memory'), bytes),
-    check('storage', fullest(usages, 'storage'), bytes),
-    check('streams', fullest(usages, 'streams'), formatNumber),
+    check('memory', fullestTier(usages, 'memory'), bytes),
+    check('storage', fullestTier(usages, 'storage'), bytes),
+    check('streams', fullestTier(usages, 'streams'), formatNumber),
     check('consumers', fullestStream(info, streams), formatNumber),
   ])
 }
 
 type Show = (value: Integer) => string
-type Share = {value: Integer; limit: Integer}
+/** How much of something is in use, and the limit of the account or stream for it. */
+type Quota = {value: Integer; limit: Integer}
 
-const percent = ({value, limit}: Share) => (Number(value) / Number(limit)) * 100
+const percent = ({value, limit}: Quota) => (Number(value) / Number(limit)) * 100
 
-/** The limit with the highest usage; undefined without limits. */
-const most = (shares: Share[]): Share | undefined =>
-  shares.filter(({limit}) => limit > 0).toSorted((a, b) => percent(b) - percent(a))[0]
+/** The quota that is closest to its limit; undefined if none has a limit. */
+const findFullest = (quotas: Quota[]): Quota | undefined =>
+  quotas.filter(({limit}) => limit > 0).toSorted((a, b) => percent(b) - percent(a))[0]
 
 const readLimit = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) =>
   integerOrZero(limits?.[name])
 
 /** The usage of the tier that is closest to its limit. */
-const fullest = (usages: Usage[], what: 'memory' | 'storage' | 'streams'): Share | undefined =>
-  most(
+const fullestTier = (usages: Usage[], what: 'memory' | 'storage' | 'streams'): Quota | undefined =>
+  findFullest(
     usages.map((usage) => ({
       value: integerOrZero(usage[what]),
       limit: readLimit(usage, `max_${what}`),
@@ -169,9 +174,9 @@ const fullest = (usages: Usage[], what: 'memory' | 'storage' | 'streams'): Share
 /**
  * The stream that is closest to a limit on consumers: its own, or that of its tier or the account.
  */
-function fullestStream(info: AccountInfo, streams: StreamInfo[] = []): Share | undefined {
+function fullestStream(info: AccountInfo, streams: StreamInfo[] = []): Quota | undefined {
   const tiers = new Map(listTiers(info))
-  return most(
+  return findFullest(
     streams.flatMap(({config, state}) => {
       const usage = tiers.size > 0 ? (tiers.get(`R${config.num_replicas}`) ?? {}) : info
       const limits = [integerOrZero(config.max_consumers), readLimit(usage, 'max_consumers')]
@@ -180,21 +185,22 @@ function fullestStream(info: AccountInfo, streams: StreamInfo[] = []): Share | u
   )
 }
 
-function used(
+/** Without a quota, there is no status, and the usage is measured as 0 percent. */
+function judgeUsage(
   name: string,
   total: Integer | undefined,
-  share: Share | undefined,
+  quota: Quota | undefined,
   limits: CheckLimits,
   show: Show,
 ): CheckVerdict {
-  const value = share ? Number(percent(share).toFixed(2)) : 0
+  const value = quota ? Number(percent(quota).toFixed(2)) : 0
   const unit = show === bytes ? {unit: 'B' as const} : {}
   return {
-    statuses: share
+    statuses: quota
       ? compareWithLimits(
           value,
           limits,
-          `${name}: ${show(share.value)} of ${show(share.limit)} (${value}%)`,
+          `${name}: ${show(quota.value)} of ${show(quota.limit)} (${value}%)`,
         )
       : [],
     measures: [
@@ -222,27 +228,29 @@ export function checkReplicas(
   const offline = listUnreachable(listing).map(([name]) => name)
   const reached = listing.items.filter(isOnline)
   const clustered = reached.filter(({cluster}) => cluster?.name)
-  const named = (isWrong: (stream: StreamInfo) => boolean) =>
+  const namesWhere = (isWrong: (stream: StreamInfo) => boolean) =>
     clustered.filter(isWrong).map(({config}) => config.name)
-  const behind = named(({cluster}) =>
+  const behind = namesWhere(({cluster}) =>
     listFollowers(cluster).some(({pending, lag = 0}) => !pending && isOver(lag, limits.lag)),
   )
   // Servers report no lag for a pending replica, which may have no messages yet.
-  const incomplete = named(
+  const incomplete = namesWhere(
     ({cluster}) =>
       limits.lag > 0 &&
       listFollowers(cluster).some((peer) => peer.pending && isJoining(peer, cluster ?? {})),
   )
-  const stuck = named((stream) => Boolean(stuckMoveWarning(stream.cluster, serverClock(stream))))
-  const moving = named((stream) => isMoveProgressing(stream.cluster, serverClock(stream)))
+  const stuck = namesWhere((stream) =>
+    Boolean(stuckMoveWarning(stream.cluster, serverClock(stream))),
+  )
+  const moving = namesWhere((stream) => isMoveProgressing(stream.cluster, serverClock(stream)))
 
   const wrong = {
-    'without a leader': [...offline, ...named(({cluster}) => !cluster?.leader)],
-    'with too few replicas': named(
+    'without a leader': [...offline, ...namesWhere(({cluster}) => !cluster?.leader)],
+    'with too few replicas': namesWhere(
       ({config, cluster}) => listFollowers(cluster).length + 1 < (config.num_replicas ?? 1),
     ),
     'with a replica that is behind': [...new Set([...behind, ...incomplete])],
-    'with a replica that is silent': named(
+    'with a replica that is silent': namesWhere(
       ({cluster}) => listDownReplicas(cluster, limits.silence).length > 0,
     ),
     'with a move that is stuck': stuck,

@@ -5,7 +5,13 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {readSettled} from '../thresholds/replicas.ts'
 
-/** The messages of its origin that a mirror lacks; undefined if the two cannot be compared. */
+/**
+ * Counts the messages of its origin that a mirror lacks, by comparing their sequences.
+ *
+ * @param limit the lag that raises an alert. A result below it may include deleted messages.
+ * @returns undefined if the sequences cannot be compared, or if deleted messages may be the reason
+ *   why the difference reaches the limit
+ */
 export async function measureMirrorLag(
   api: JetStreamApi,
   info: StreamInfo,
@@ -18,19 +24,20 @@ export async function measureMirrorLag(
   if (isFiltered || isBeforeStart) return undefined
 
   const {first_seq: first, last_seq: last, messages} = origin.state
-  const countLater = ({state}: StreamInfo) => {
+  /** The sequences of the origin after the last one of the mirror, and not before its start. */
+  const countUncopied = ({state}: StreamInfo) => {
     const start = maxInteger(first, mirror?.opt_start_seq ?? 1)
     return maxInteger(0, minus(last, maxInteger(state.last_seq, minus(start, 1))))
   }
-  if (countLater(info) < limit) return countLater(info)
+  if (countUncopied(info) < limit) return countUncopied(info)
 
   // A fast mirror has these messages a moment later, however busy its origin is.
-  const readAgain = async () => countLater(await streamInfo(api, name))
-  const later = await readSettled(readAgain, (count) => count >= limit)
-  if (later < limit) return later
+  const readAgain = async () => countUncopied(await streamInfo(api, name))
+  const uncopied = await readSettled(readAgain, (count) => count >= limit)
+  if (uncopied < limit) return uncopied
 
-  // Any of the later sequences can be those of deleted messages.
+  // Any of these sequences can be those of deleted messages.
   const deleted = minus(plus(minus(last, first), 1), messages)
-  const missing = minus(later, deleted)
+  const missing = minus(uncopied, deleted)
   return missing >= limit ? missing : undefined
 }

@@ -1,3 +1,7 @@
+// Runs the checks of `server check`. A `MonitoringCheck` turns its flags into a `Ready`, without
+// connecting. A `Task` adds the connection settings. When it runs, the check sends its own requests
+// through a `CheckTarget`, which opens connections on demand.
+
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Interfaces} from '@oclif/core'
 import {forEachConcurrently} from '#core/base/concurrent.ts'
@@ -52,12 +56,12 @@ async function runCheck(
   const started = performance.now()
   const {timeout} = target
   const outcome = await new Promise<Outcome>((resolve) => {
-    const late = () =>
+    const timeOut = () =>
       resolve(failed('critical', `no result within ${formatWaitedTime(timeout, started)}`))
-    const cancel = setDeadline(timeout + SLACK_MS, late)
+    const cancel = setDeadline(timeout + SLACK_MS, timeOut)
     look(target)
       .then((verdict) => resolve({...verdict, isReached: true}))
-      .catch((error) => resolve(explained(error, target)))
+      .catch((error) => resolve(toFailedOutcome(error, target)))
       .finally(cancel)
   })
   return {suite, item, ...outcome, duration: performance.now() - started}
@@ -75,13 +79,15 @@ const failed = (level: Level, text: string): Outcome => ({
  * Problems of the system are critical. After errors in settings or this program, its status is
  * unknown.
  */
-function explained(error: unknown, {trace}: CheckTarget): Outcome {
+function toFailedOutcome(error: unknown, {trace}: CheckTarget): Outcome {
   const {message, stack} = describeError(error)
+  // Only an unexpected error has a stack.
   if (stack) trace?.(stack)
-  const isOurs = stack !== undefined || (error as Error).name === 'UsageError'
-  return failed(isOurs ? 'unknown' : 'critical', message.replace(/:?\s*\n\s*/g, '; '))
+  const isBugOrUsageError = stack !== undefined || (error as Error).name === 'UsageError'
+  return failed(isBugOrUsageError ? 'unknown' : 'critical', message.replace(/:?\s*\n\s*/g, '; '))
 }
 
+/** A check whose options have been read. */
 export type Ready = {
   /** The name of the checked object, `ORDERS`. */
   item: string
@@ -90,6 +96,7 @@ export type Ready = {
 }
 export const ready = (item: string, look: Ready['look']): Ready => ({item, look})
 
+/** What one subcommand of `server check` looks for. */
 export type MonitoringCheck<F extends Interfaces.FlagInput = Interfaces.FlagInput> = {
   /** Its name in metrics and JSON. */
   suite: string
@@ -165,24 +172,26 @@ export type CheckTarget = {
   timeout: number
   /** Opens a separate connection. All servers are tried within the timeout, even if some hang. */
   connect(): Promise<NatsConnection>
+  /** The shared connection, which is opened at the first call. */
   connection(): Promise<NatsConnection>
   jetstream(): Promise<JetStreamApi>
+  /** For requests that need the system account. */
   servers(): Promise<Servers>
   close(): Promise<void>
 }
 
 function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTarget {
   const opened: Promise<NatsConnection>[] = []
-  let shared: Promise<NatsConnection> | undefined
-  let system: Promise<NatsConnection> | undefined
+  let sharedConnection: Promise<NatsConnection> | undefined
+  let systemConnection: Promise<NatsConnection> | undefined
 
   const open = (wanted: Settings) => {
     const {server, timeout} = wanted
-    const each = Math.ceil(timeout.value / server.value.length)
+    const timeoutPerServer = Math.ceil(timeout.value / server.value.length)
 
     // The result of the check reports connection problems.
     const connection = openConnection(
-      {...wanted, timeout: {...timeout, value: each}},
+      {...wanted, timeout: {...timeout, value: timeoutPerServer}},
       {reporter: SILENT, trace},
     )
     connection.catch(() => {})
@@ -192,16 +201,20 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
 
   const connect = () => open(settings)
   const connection = () => {
-    shared ??= connect()
-    return shared
+    sharedConnection ??= connect()
+    return sharedConnection
   }
 
+  /**
+   * Prefers the system login of `server run` or `server exec`. Otherwise it uses the partner
+   * context NAME-sys, unless there is none or the servers answer the current user.
+   */
   const connectSystem = async () => {
     const local = withLocalSystemLogin(settings)
     if (local) return open(local)
     const partner = resolveSystemContext(settings)
-    const isRefused = partner && !(await isSystemUser(connection(), settings.timeout.value / 4))
-    return isRefused ? open(partner) : connection()
+    const needsPartner = partner && !(await isSystemUser(connection(), settings.timeout.value / 4))
+    return needsPartner ? open(partner) : connection()
   }
 
   return {
@@ -213,8 +226,8 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
     jetstream: async () => createApi(await connection(), settings),
     async servers() {
       const {LiveServers} = await import('#core/system-api/live.ts')
-      system ??= connectSystem()
-      return new LiveServers(await system, settings.timeout.value)
+      systemConnection ??= connectSystem()
+      return new LiveServers(await systemConnection, settings.timeout.value)
     },
     async close() {
       const close = (connection: NatsConnection) => closeConnection(connection, CLOSE_MS)

@@ -1,3 +1,6 @@
+// One server that is down causes findings in many checks. The text output shows them in one block,
+// the cause: first the servers, then their effects. The JSON lists each finding on its own.
+
 import {counted, formatNumber} from '#core/output/human.ts'
 import type {Cause, Finding} from '#core/output/layout/findings.ts'
 import {NO_ANSWER} from '#core/system-api/answer.ts'
@@ -12,7 +15,7 @@ const MAX_EFFECTS = 6
 /** Why a server calls itself unhealthy while a Raft group lacks members. */
 const WITHOUT_QUORUM = /leader|quorum|not current/
 
-/** What the title of a check would say. */
+/** By check: the end of its title, which is added to its lines because the block omits titles. */
 const CONSEQUENCES: {[check: string]: string} = {
   meta: '; streams and consumers cannot be created or changed',
   streams: '; it neither stores nor delivers messages',
@@ -23,34 +26,37 @@ export function findCause(findings: Finding[], system: System): Cause | undefine
   const down = findings.filter(({check}) => check === 'servers')
   if (down.length === 0) return undefined
 
-  const names = down.map(({object}) => object)
-  const cutOff = findings.filter(({check}) => check === 'leafnodes')
-  if (cutOff.length > 0 && names.every((name) => name === UNKNOWN_SERVER)) {
-    return describeCutOff(cutOff, down)
+  const downNames = down.map(({object}) => object)
+  const cutOffLeaves = findings.filter(({check}) => check === 'leafnodes')
+  // A leaf node counts the servers of its hub for some minutes after it has lost the connection.
+  if (cutOffLeaves.length > 0 && downNames.every((name) => name === UNKNOWN_SERVER)) {
+    return describeCutOff(cutOffLeaves, down)
   }
 
   const incomplete = listIncompleteGroups(system)
-  const effects = findings.filter((finding) => isEffect(finding, names, incomplete))
+  const effects = findings.filter((finding) => isEffect(finding, downNames, incomplete))
 
   // Other servers call themselves unhealthy for what is listed here already.
   const hasOutage = effects.some(({severity}) => severity === 'critical')
-  const isRepeating = (name: string) =>
+  const lacksOnlyQuorum = (name: string) =>
     system.unhealthy.some(
       ({server, reasons}) => server === name && reasons.every((text) => WITHOUT_QUORUM.test(text)),
     )
-  const repeated = findings.filter(
-    ({check, object}) => check === 'health' && hasOutage && isRepeating(object),
+  const repeatedByHealth = findings.filter(
+    ({check, object}) => check === 'health' && hasOutage && lacksOnlyQuorum(object),
   )
-  const listed = effects.filter(({check}) => check !== 'members')
-  const lines = [...listSilent(down), ...listed.slice(0, MAX_EFFECTS).map(formatLine)]
-  const more = Math.max(0, listed.length - MAX_EFFECTS) + repeated.length
-  if (more > 0) lines.push(`and ${formatNumber(more)} more; --json lists all`)
 
-  const isOne = names.length === 1
+  // An effect in `members` is about a server that is down, which has its line already.
+  const shownEffects = effects.filter(({check}) => check !== 'members')
+  const lines = [...listSilent(down), ...shownEffects.slice(0, MAX_EFFECTS).map(formatLine)]
+  const omitted = Math.max(0, shownEffects.length - MAX_EFFECTS) + repeatedByHealth.length
+  if (omitted > 0) lines.push(`and ${formatNumber(omitted)} more; --json lists all`)
+
+  const isOne = downNames.length === 1
   return {
-    title: describeSilent(names),
+    title: describeSilent(downNames),
     advice: `start ${isOne ? 'it, or check its log' : 'them, or check their logs'} and network; restart no other server meanwhile`,
-    findings: [...down, ...effects, ...repeated],
+    findings: [...down, ...effects, ...repeatedByHealth],
     lines,
   }
 }
@@ -69,20 +75,21 @@ function listSilent(down: Finding[]): string[] {
   return [...others.map(formatLine), `${counted(unknown.length, 'unknown server')} did not answer`]
 }
 
-/** A leaf node counts the servers of its hub for some minutes after it has lost the connection. */
-function describeCutOff(cutOff: Finding[], down: Finding[]): Cause {
-  const names = [...new Set(cutOff.map(({object}) => object))]
+function describeCutOff(cutOffLeaves: Finding[], down: Finding[]): Cause {
+  const names = [...new Set(cutOffLeaves.map(({object}) => object))]
   const subject =
     names.length > 1 ? `leaf nodes ${formatNames(names)} are` : `leaf node ${names[0]} is`
   return {
     title: `${subject} not connected to the hub`,
     advice: CHECK_REMOTES,
-    findings: [...cutOff, ...down],
-    lines: [...cutOff.map(formatLine), ...listSilent(down)],
+    findings: [...cutOffLeaves, ...down],
+    lines: [...cutOffLeaves.map(formatLine), ...listSilent(down)],
   }
 }
 
 /**
+ * Whether a finding follows from the servers that are down.
+ *
  * @param down the names of the servers that are down
  * @param incomplete see `listIncompleteGroups`
  */

@@ -1,3 +1,7 @@
+// `server doctor` reads the facts of all servers into a `System`. `diagnose` runs the checks on it,
+// and turns each problem into a finding by adding the name and the severity of its check. A note is
+// like a finding, but has no severity and does not change the status.
+
 import {CliError} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {quoteForShell} from '#core/base/text.ts'
@@ -33,12 +37,16 @@ type Thresholds = {
   expiry: number
 }
 
+/** What `server doctor` looks for. Users know it by its key in `CHECKS`. */
 type DoctorCheck = {
+  /** For problems that have no severity of their own. */
   severity: Severity
   title: string
   /** The effect of the problem, if the title does not say it. */
   why?: string
+  /** The same for all problems. The default is the entry of the check in `GENERAL_ADVICE`. */
   generalAdvice?: Advice
+  /** The command line that shows details, for problems that have no command of their own. */
   more: string
   find: (system: System, thresholds: Thresholds) => ObjectProblem[]
 }
@@ -207,7 +215,7 @@ const ELECTION =
 const LARGE_STREAMS =
   'a user of the account finds its largest streams with `nats stream report`, but lower limits of streams delete messages'
 
-/** What to check outside, for the problems of servers. The JSON has a command that shows details. */
+/** What a person has to do. The text shows it instead of the command, which the JSON has. */
 const GENERAL_ADVICE: {[check in DoctorCheckName]?: Advice} = {
   routes: advise('check `routes` in their configurations, and the firewall for the cluster port'),
   gateways: advise('check `gateways` in its configuration, and the firewall for the gateway port'),
@@ -274,17 +282,17 @@ export type Diagnosis = {
   not_checked?: string[]
 }
 
-/** Checks whose findings are advice, and no problem of a running system. */
-const ADVICE: DoctorCheckName[] = ['moves', 'no-dead-letters', 'store-dir']
+/** Checks that report notes by default, because they find no problem of a running system. */
+const NOTE_CHECKS: DoctorCheckName[] = ['moves', 'no-dead-letters', 'store-dir']
 
-/** @param options.countsAdvice whether advice is a finding, instead of a note */
+/** @param options.countsAdvice whether `NOTE_CHECKS` report findings instead of notes */
 export function diagnose(
   system: System,
   checks: DoctorCheckName[],
   thresholds: Thresholds,
   {countsAdvice = false} = {},
 ): Diagnosis {
-  const advice = countsAdvice ? [] : ADVICE
+  const noteChecks = countsAdvice ? [] : NOTE_CHECKS
   const found = checks.flatMap((check) => {
     const {find, severity: usual, more}: DoctorCheck = CHECKS[check]
     return find(system, thresholds).map(({severity = usual, ...problem}) => ({
@@ -298,9 +306,9 @@ export function diagnose(
   const servers = system.servers.length
   const streams = system.streams.length
   const accounts = system.accounts.length
-  const sorted = worstFirst(found.filter(({check}) => !advice.includes(check)))
+  const sorted = worstFirst(found.filter(({check}) => !noteChecks.includes(check)))
   const notes = found
-    .filter(({check}) => advice.includes(check))
+    .filter(({check}) => noteChecks.includes(check))
     .map(({severity: _, ...note}) => note)
 
   return {
@@ -318,11 +326,15 @@ export function diagnose(
   }
 }
 
-/**
- * The contexts for suggested commands, where they differ from the one in use. `server` replaces a
- * missing one for an account: the login of the system account cannot reach streams.
- */
-export type OtherContexts = {system?: string; account?: string; server?: string}
+/** What suggested commands need instead of the context in use. */
+export type OtherContexts = {
+  /** The name of the context for `nats server …`. */
+  system?: string
+  /** The name of the context for all other commands. */
+  account?: string
+  /** The URLs of the servers, if neither context exists. */
+  server?: string
+}
 
 /** Each command of a line, up to `--` or a comment. */
 const UP_TO_FLAGS = /(^| && )nats .*?(?= -- | && | # |$)/g
@@ -351,6 +363,8 @@ function chooseAccountFlags(given: Json, {account, server}: OtherContexts): stri
 
   const noLogin = Object.fromEntries([...LOGIN_SETTINGS, 'tlskey'].map((name) => [name, undefined]))
   const flags = selectConnectionFlags({...given, ...noLogin, context: account ?? given.context})
+  // A context that remains in the flags may be that of the system account, so the URLs replace all
+  // of them. Without any flags, the plain command reaches the same servers.
   return server && flags.length > 0 ? ['--server', server] : flags
 }
 

@@ -1,3 +1,7 @@
+// A server can be missing from the facts although it is not down: its monitoring port was not
+// given, its response was too large, or the archive leaves it out. The `omit…` functions change
+// the `System` so that the checks report no outage then, and return texts for `not_checked`.
+
 import {quoteForShell} from '#core/base/text.ts'
 import {type AnswerFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '#core/system-api/answer.ts'
 import {parseAddresses, showAddress} from '#core/system-api/monitoring/addresses.ts'
@@ -16,28 +20,30 @@ const NEED_ALL_CONSUMERS: StreamCheckName[] = ['interest', 'work-queue', 'stuck-
 
 /**
  * Reads a system through monitoring ports, which may be those of only some of its servers. What
- * only the others can tell is left out, and named in `unchecked`.
+ * only the others can tell is left out. `unchecked` names these servers, and what was left out.
  */
 export async function readMonitoredSystem(
   servers: Servers,
   read: (servers: Servers) => Promise<System>,
 ): Promise<{system: System; unchecked: string[]}> {
   const faults: AnswerFault[] = []
-  const others = new Set<string>()
+  const unseenServers = new Set<string>()
 
   // The faults are added later: a failed address does not show that any member is offline.
   const system = await read({
     async ask(question, onAnswer) {
       const outcome = await servers.ask(question, onAnswer)
       faults.push(...outcome.faults)
-      if (question.kind === 'VARZ') for (const name of outcome.unchecked ?? []) others.add(name)
+      if (question.kind === 'VARZ') {
+        for (const name of outcome.unchecked ?? []) unseenServers.add(name)
+      }
       return {...outcome, faults: []}
     },
   })
   system.faults.push(...faults)
-  if (others.size === 0) return {system, unchecked: []}
+  if (unseenServers.size === 0) return {system, unchecked: []}
 
-  return {system, unchecked: [...others, ...omitUnseen(system, others)]}
+  return {system, unchecked: [...unseenServers, ...omitUnseen(system, unseenServers)]}
 }
 
 /**
@@ -47,21 +53,26 @@ export async function readMonitoredSystem(
  * @returns what was not checked
  */
 export function omitTooLarge(system: System): string[] {
-  const names = new Set(system.faults.filter(mayBeTooLarge).flatMap(({server}) => server ?? []))
-  if (names.size === 0) return []
+  const tooLarge = new Set(system.faults.filter(mayBeTooLarge).flatMap(({server}) => server ?? []))
+  if (tooLarge.size === 0) return []
 
-  system.faults = system.faults.filter(({server = ''}) => !names.has(server))
-  return [...[...names].map((name) => `${name}: ${MAY_BE_TOO_LARGE}`), ...omitUnseen(system, names)]
+  system.faults = system.faults.filter(({server = ''}) => !tooLarge.has(server))
+  return [
+    ...[...tooLarge].map((name) => `${name}: ${MAY_BE_TOO_LARGE}`),
+    ...omitUnseen(system, tooLarge),
+  ]
 }
 
 /**
- * Names what the flags of `audit gather` have kept out of an archive, if the checks need it.
+ * Names what the flags of `audit gather` have kept out of an archive, if the checks need it, and
+ * omits what cannot be judged without it.
  *
  * @param leftOut the names of those flags, except --cluster
  */
 export function omitUngathered(system: System, leftOut: string[], checks: string[]): string[] {
-  const remotes = [...system.gateways.values()].flatMap((outbound) => [...outbound.keys()])
-  const parts = [...new Set(remotes)]
+  // A cluster that gateways lead to, but that has no server in the archive, counts as left out.
+  const remoteClusters = [...system.gateways.values()].flatMap((outbound) => [...outbound.keys()])
+  const parts = [...new Set(remoteClusters)]
     .filter((name) => !system.servers.some(({cluster}) => cluster === name))
     .map((name) => `cluster ${name}`)
 
@@ -74,9 +85,17 @@ export function omitUngathered(system: System, leftOut: string[], checks: string
   return [...parts.map((part) => `${part}: not in the archive`), ...omitUnseen(system, new Set())]
 }
 
-/** Leaves out what only the other servers can tell, and returns its names. */
-function omitUnseen(system: System, others: Set<string>): string[] {
-  const answered = new Set(system.servers.map(({name}) => name).filter((name) => !others.has(name)))
+/**
+ * Removes the Raft groups whose leader did not answer, and the problems that depend on missing
+ * consumers. Marks the remaining groups as partly seen.
+ *
+ * @param unseenServers count as not having answered, even if `system` has their variables
+ * @returns what was not checked
+ */
+function omitUnseen(system: System, unseenServers: Set<string>): string[] {
+  const answered = new Set(
+    system.servers.map(({name}) => name).filter((name) => !unseenServers.has(name)),
+  )
   const isLedElsewhere = ({leader, members}: RaftGroup) =>
     !leader && members.some((member) => member.leader && !answered.has(member.leader))
   const unchecked: string[] = []

@@ -1,3 +1,6 @@
+// Sends the requests that collect the facts of streams for `lint`, and records what could not be
+// checked.
+
 import {createLimiter, forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError} from '#core/base/errors.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
@@ -33,26 +36,33 @@ import {hasUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {PROGRESS_CHECKS} from './catalog.ts'
 import {createLintSetup, type Facts, ORIGIN, type StreamFacts, type Twin} from './setup.ts'
 
-type Seen = {
+/** How much was checked, and what was not. */
+type Coverage = {
   /** The number of checked objects. */
   streams: number
   consumers: number
-  /** Streams and consumers without information, such as those without a leader. */
-  silent: {object: string; evidence: string; isUnsupported?: boolean}[]
-  /** Why the consumers of some streams could not be listed. */
-  unlisted: string[]
-  /** Other reasons for incomplete checks. */
+  /**
+   * Streams and consumers without information, such as those without a leader. `isUnsupported`
+   * means that one needs a newer server.
+   */
+  unreachable: {object: string; evidence: string; isUnsupported?: boolean}[]
+  /** Why consumers could not be listed, or progress not be observed. The result is then partial. */
+  failures: string[]
+  /** Other reasons for incomplete checks. They are only warnings. */
   unchecked: string[]
 }
 
-/** Separates what did not answer. */
-function separateSilent<T extends {cluster?: ClusterInfo | null}>(
+/**
+ * Splits a listing into the items that are online and the unreachable ones. The evidence names the
+ * servers that are down if the listing shows them, and is otherwise the reason that it gives.
+ */
+function separateUnreachable<T extends {cluster?: ClusterInfo | null}>(
   listing: Listing<T>,
   getName: (item: T) => string,
   prefix = '',
 ) {
   const byName = new Map(listing.items.map((item) => [getName(item), item]))
-  const silent = listUnreachable(listing).map(([name, reason]) => {
+  const unreachable = listUnreachable(listing).map(([name, reason]) => {
     const down = listDownPeers(byName.get(name)?.cluster).map((peer) => peer.name)
     const object = prefix + name
     if (down.length > 0) return {object, evidence: `is offline while ${describeDown(down)}`}
@@ -65,33 +75,34 @@ function separateSilent<T extends {cluster?: ClusterInfo | null}>(
     }
     return {object, evidence: `${reason}; only the system account can see which server is down`}
   })
-  return {silent, items: listing.items.filter(isOnline)}
+  return {unreachable, items: listing.items.filter(isOnline)}
 }
 
 /**
- * Passes each stream to `look`, except internal ones.
+ * Passes the facts of each stream to `onStream`, except for internal streams.
  *
+ * @param name of the only stream to inspect
  * @param checks the slow work for other checks is left out
  */
 export async function inspectStreams(
   api: JetStreamApi,
   name: string | undefined,
   checks: string[],
-  look: (setup: StreamFacts, info: StreamInfo) => void,
-): Promise<Seen> {
+  onStream: (setup: StreamFacts, info: StreamInfo) => void,
+): Promise<Coverage> {
   const list = async (): Promise<Listing<ListedStream>> =>
     name === undefined
       ? listReachableStreams(api)
       : {items: [await streamInfo(api, name)], missing: [], offline: {}}
   const listing = await readSettled(list, hasUnsettled)
-  const {items, silent} = separateSilent(listing, ({config}) => config.name)
+  const {items, unreachable} = separateUnreachable(listing, ({config}) => config.name)
   const streams = items.filter(({config}) => !config.name.startsWith('$'))
 
-  const seen: Seen = {
+  const coverage: Coverage = {
     streams: streams.length,
     consumers: 0,
-    silent,
-    unlisted: [],
+    unreachable,
+    failures: [],
     unchecked: [],
   }
 
@@ -103,12 +114,12 @@ export async function inspectStreams(
     const {name: stream} = info.config
     const count = info.state.consumer_count
     const consumers =
-      count > 0 ? await limitListing(() => fetchConsumers(api, stream, seen), count) : []
+      count > 0 ? await limitListing(() => fetchConsumers(api, stream, coverage), count) : []
     const sample = createSample(info, consumers)
-    seen.consumers += consumers.filter(({config}) => !config.sourcing).length
+    coverage.consumers += consumers.filter(({config}) => !config.sourcing).length
     const twins = await limitTask(() => findTwins(api.with({need: 'ifPermitted'}), info, domain))
     const orphans = checks.includes('orphans')
-      ? await limitTask(() => abandonedChunks(api, info, seen.unchecked))
+      ? await limitTask(() => abandonedChunks(api, info, coverage.unchecked))
       : []
     const {mirror} = info.config
     const needsOrigin = mirror && checks.includes('origin')
@@ -117,11 +128,13 @@ export async function inspectStreams(
       : undefined
     if (needsOrigin && !origin) {
       const reason = mirror.external?.api ? ', which may be unreachable' : ''
-      seen.unchecked.push(
+      coverage.unchecked.push(
         `cannot compare mirror ${stream} with its origin ${formatOrigin(mirror)}${reason}`,
       )
     }
-    const starts = checks.includes('source-start') ? await readStarts(api, info, seen) : []
+    const starts = checks.includes('source-start')
+      ? await readSourceStarts(api, info, coverage)
+      : []
     found.push({sample, twins, starts, orphans, origin})
   })
 
@@ -130,24 +143,25 @@ export async function inspectStreams(
     ? await observeStreams(
         api,
         samples,
-        forwardTo(({text}) => seen.unlisted.push(text)),
+        forwardTo(({text}) => coverage.failures.push(text)),
       )
     : samples
   for (const [i, {sample, ...facts}] of found.entries()) {
     const more = {...facts, observation: observations[i]}
-    look(createLintSetup(sample.info, sample.consumers, more), sample.info)
+    onStream(createLintSetup(sample.info, sample.consumers, more), sample.info)
   }
-  return seen
+  return coverage
 }
 
-async function readStarts(api: JetStreamApi, info: StreamInfo, seen: Seen) {
+/** Reads the last sequence of the origin of each source that has a start sequence. */
+async function readSourceStarts(api: JetStreamApi, info: StreamInfo, coverage: Coverage) {
   const starts: StreamFacts['starts'] = []
   for (const source of info.config.sources ?? []) {
     if ((source.opt_start_seq ?? 0) <= 1) continue
     const origin = await readOrigin(api, info, source)
     const names = `${info.config.name} with its source ${formatOrigin(source)}`
     if (origin) starts.push({source, last: origin.state.last_seq})
-    else seen.unchecked.push(`cannot compare the start sequence of ${names}`)
+    else coverage.unchecked.push(`cannot compare the start sequence of ${names}`)
   }
   return starts
 }
@@ -155,16 +169,16 @@ async function readStarts(api: JetStreamApi, info: StreamInfo, seen: Seen) {
 async function fetchConsumers(
   api: JetStreamApi,
   stream: string,
-  seen: Seen,
+  coverage: Coverage,
 ): Promise<ConsumerInfo[]> {
   try {
     const listing = await listReachableConsumers(api, stream)
-    const {items, silent} = separateSilent(listing, ({name}) => name, `${stream} > `)
-    seen.silent.push(...silent)
+    const {items, unreachable} = separateUnreachable(listing, ({name}) => name, `${stream} > `)
+    coverage.unreachable.push(...unreachable)
     return items
   } catch (error) {
     if (!(error instanceof CliError)) throw error
-    seen.unlisted.push(`cannot list the consumers of ${stream}: ${error.message}`)
+    coverage.failures.push(`cannot list the consumers of ${stream}: ${error.message}`)
     return []
   }
 }

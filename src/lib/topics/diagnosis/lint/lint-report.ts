@@ -1,3 +1,6 @@
+// Runs `lint`: has the facts collected, runs the checks on them, and turns each problem into a
+// finding by adding the name, severity, texts and advice of its check.
+
 import {CliError} from '#core/base/errors.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -40,9 +43,9 @@ import {inspectStreams} from './inspect-streams.ts'
 import {mergeReplicaProblems} from './merge-replicas.ts'
 import type {StreamFacts} from './setup.ts'
 
-const ALL_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
-const ALL = {...ALL_CHECKS, ...SERVER_CHECKS}
-export const RULE_NAMES = Object.keys(ALL) as LintCheckName[]
+const STREAM_AND_ACCOUNT_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
+const ALL_CHECKS = {...STREAM_AND_ACCOUNT_CHECKS, ...SERVER_CHECKS}
+export const RULE_NAMES = Object.keys(ALL_CHECKS) as LintCheckName[]
 
 /** The result of `lint --json`. */
 export type LintReport = {
@@ -55,11 +58,14 @@ export type LintReport = {
   consumers: number
   servers: number
 }
-/**
- * `missing` are streams and consumers that could not be listed, `unchecked` other reasons for
- * incomplete checks.
- */
-type Result = {report: LintReport; missing?: string[]; unchecked: string[]}
+
+type Result = {
+  report: LintReport
+  /** Streams and consumers that could not be read. They make the result partial. */
+  missing?: string[]
+  /** Other reasons for incomplete checks. They are only warnings. */
+  unchecked: string[]
+}
 
 type Options = {
   stream?: string
@@ -72,7 +78,10 @@ type Options = {
 
 const FREE_ACCOUNT = 'ask the operator for higher limits; lower limits of streams delete messages'
 
-/** The texts for a stream or consumer that is offline although its servers are running. */
+/**
+ * The texts for a stream or consumer that is offline although its servers are running. Its finding
+ * belongs to the check `leader`, and is recognized by the identity of these `ways`.
+ */
 const UNSUPPORTED = {
   title: 'Streams and consumers that need a newer server',
   why: 'The server does not load them, because it lacks some of their settings.',
@@ -85,15 +94,17 @@ export async function lint(
   servers: () => Promise<Servers>,
   options: Options,
 ): Promise<Result> {
-  const checks = options.checks.filter((check): check is AccountCheckName => check in ALL_CHECKS)
+  const checks = options.checks.filter(
+    (check): check is AccountCheckName => check in STREAM_AND_ACCOUNT_CHECKS,
+  )
   if (checks.length === 0) return lintServers(await servers(), options)
   try {
     return await lintStreams(api, {...options, checks})
   } catch (error) {
     const isWithoutStreams =
       error instanceof ApiError && error.errCode === ErrorCode.NotEnabledForAccount
-    const allowsServers = options.stream === undefined && checks.length < options.checks.length
-    if (!isWithoutStreams || !allowsServers) throw error
+    const wantsServerChecks = options.stream === undefined && checks.length < options.checks.length
+    if (!isWithoutStreams || !wantsServerChecks) throw error
     return lintServers(await servers(), options).catch(() => Promise.reject(error))
   }
 }
@@ -103,17 +114,17 @@ async function lintStreams(
   options: Options & {checks: AccountCheckName[]},
 ): Promise<Result> {
   const {stream, checks} = options
-  const rules = checks.filter((check): check is StreamCheckName => check in LINT_CHECKS)
+  const streamChecks = checks.filter((check): check is StreamCheckName => check in LINT_CHECKS)
   const found: {problem: LintFinding; setup: StreamFacts}[] = []
   const limited: LimitedConsumer[] = []
 
-  const {silent, unlisted, unchecked, ...seen} = await inspectStreams(
+  const {unreachable, failures, unchecked, ...counts} = await inspectStreams(
     api,
     stream,
     checks,
     (setup, {cluster}) => {
       limited.push(...listLimitedConsumers(setup.stream.config.name, setup.consumers))
-      const problems = mergeReplicaProblems(findProblems(setup, rules, options), cluster)
+      const problems = mergeReplicaProblems(findProblems(setup, streamChecks, options), cluster)
       for (const problem of problems) found.push({problem, setup})
     },
   )
@@ -134,7 +145,7 @@ async function lintStreams(
   })
 
   if (checks.includes('leader')) {
-    for (const {isUnsupported, ...problem} of silent) {
+    for (const {isUnsupported, ...problem} of unreachable) {
       findings.push(
         isUnsupported
           ? {...toFinding('leader', problem, options), ...UNSUPPORTED}
@@ -157,11 +168,12 @@ async function lintStreams(
     if (evidence) findings.push(toFinding('no-dead-letters', {...problem, evidence}, options))
   }
 
-  const unreported = checks.includes('leader') ? [] : silent
+  // The check `leader` has made findings of them.
+  const unreported = checks.includes('leader') ? [] : unreachable
   const texts = unreported.map(({object, evidence}) => `${object} ${evidence}`)
   return {
-    report: buildReport(findings, checks, {...seen, servers: 0}),
-    missing: [...texts, ...unlisted],
+    report: buildReport(findings, checks, {...counts, servers: 0}),
+    missing: [...texts, ...failures],
     unchecked,
   }
 }
@@ -203,9 +215,9 @@ async function lintServers(servers: Servers, options: Options): Promise<Result> 
     toFinding('monitoring', {...problem, commands: [['server', 'info', problem.object]]}, options),
   )
   const checks = options.checks.filter((check) => check in SERVER_CHECKS)
-  const seen = {streams: 0, consumers: 0, servers: answers.length}
+  const counts = {streams: 0, consumers: 0, servers: answers.length}
   return {
-    report: buildReport(findings, checks, seen),
+    report: buildReport(findings, checks, counts),
     unchecked: faults.map((fault) => describeFaults([fault])),
   }
 }
@@ -215,7 +227,7 @@ function toFinding(
   {commands, ...problem}: ObjectProblem & Pick<LintProblem, 'commands'>,
   {flags}: Options,
 ) {
-  const {title, why, severity} = ALL[check]
+  const {title, why, severity} = ALL_CHECKS[check]
   return {
     check,
     severity,
@@ -230,13 +242,13 @@ function toFinding(
 function buildReport(
   found: LintReport['findings'],
   checks: LintCheckName[],
-  seen: Pick<LintReport, 'streams' | 'consumers' | 'servers'>,
+  counts: Pick<LintReport, 'streams' | 'consumers' | 'servers'>,
 ): LintReport {
   const byName = found.toSorted((a, b) => (a.object < b.object ? -1 : 1))
   const findings = worstFirst(
     checks.flatMap((check) => byName.filter((finding) => finding.check === check)),
   )
-  return {status: findings[0]?.severity ?? 'ok', findings, checks, ...seen}
+  return {status: findings[0]?.severity ?? 'ok', findings, checks, ...counts}
 }
 
 /** @param isComplete false if warnings say what could not be checked */
@@ -250,7 +262,7 @@ export function renderLintReport(report: LintReport, isComplete: boolean): Promi
   // The titles include the names for --skip.
   const named = checks.map((check) => [
     check,
-    {...ALL[check], title: `${ALL[check].title} (${check})`},
+    {...ALL_CHECKS[check], title: `${ALL_CHECKS[check].title} (${check})`},
   ])
 
   return renderFindings(

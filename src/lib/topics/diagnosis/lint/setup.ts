@@ -1,3 +1,6 @@
+// The facts about one stream that the checks of `lint` work on. The constants are models: they list
+// the fields to keep from a response, each with its default.
+
 import type {Integer} from '#core/base/integers.ts'
 import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import type {StreamInfo, StreamSource} from '#core/jetstream/api/streams.ts'
@@ -152,8 +155,8 @@ export function createLintSetup(
   more: Partial<Facts> = {},
 ): StreamFacts {
   const {observation = {info, consumers}, origin, ...facts} = more
-  const own = consumers.filter(({config}) => !config.sourcing)
-  const consumerHealth = own.flatMap((consumer) =>
+  const ofClients = consumers.filter(({config}) => !config.sourcing)
+  const consumerHealth = ofClients.flatMap((consumer) =>
     [...consumerProblems(consumer), ...alertsIn(monitorConsumer(consumer))].map((problem) => ({
       ...problem,
       consumer: consumer.name,
@@ -163,7 +166,9 @@ export function createLintSetup(
   return {
     stream: pickModelFields(info as unknown as LintedStream, STREAM),
     lacksReplicas: lacksReplicas(info),
-    consumers: own.map((consumer) => pickModelFields(consumer as unknown as Consumer, CONSUMER)),
+    consumers: ofClients.map((consumer) =>
+      pickModelFields(consumer as unknown as Consumer, CONSUMER),
+    ),
     sourcing: consumers.filter(({config}) => config.sourcing),
     health: [
       ...streamProblems(info, origin),

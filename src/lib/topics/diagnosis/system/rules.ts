@@ -1,3 +1,6 @@
+// A rule finds one kind of problem in the facts of a `System`, without requests. `server doctor`
+// and `audit analyze` give rules their names and severities, which makes them checks.
+
 import {sortVersions} from '#core/base/server-versions.ts'
 import {joinWithAnd} from '#core/base/text.ts'
 import {
@@ -31,11 +34,8 @@ import {
   type SystemStream,
 } from './system.ts'
 
-// Rules about servers and JetStream. `server doctor` uses all of them, `audit analyze` and `lint`
-// some.
-
-/** By default, a server drops API requests when 10,000 are waiting. */
-const MAX_REQUESTS = 1000
+/** A tenth of the waiting API requests at which a server drops them by default. */
+const MANY_REQUESTS = 1000
 /** Clocks that are synchronized over the network differ by less. */
 const MAX_SKEW_MS = 100
 /** The share of a limit from which on it counts as reached. */
@@ -209,17 +209,18 @@ export const unhealthyServers = ({unhealthy}: System): ObjectProblem[] =>
 /** Compares each clock with the median, and allows for the time that the answers took. */
 export function wrongClocks(system: System): ObjectProblem[] {
   const {servers} = system
-  const center = ({ahead}: ServerFacts) => ahead.least + ahead.most
-  const middle = servers.toSorted((a, b) => center(a) - center(b))[
+  const doubleOffset = ({ahead}: ServerFacts) => ahead.least + ahead.most
+  const median = servers.toSorted((a, b) => doubleOffset(a) - doubleOffset(b))[
     Math.floor((servers.length - 1) / 2)
   ]!
 
   return checkEachServer(system, ({ahead}) => {
-    const before = ahead.least - middle.ahead.most
-    const behind = middle.ahead.least - ahead.most
-    const skew = Math.max(before, behind)
+    const leastAhead = ahead.least - median.ahead.most
+    const leastBehind = median.ahead.least - ahead.most
+    const skew = Math.max(leastAhead, leastBehind)
     return (
-      skew > MAX_SKEW_MS && `${duration(skew)} ${before > 0 ? 'ahead of' : 'behind'} ${middle.name}`
+      skew > MAX_SKEW_MS &&
+      `${duration(skew)} ${leastAhead > 0 ? 'ahead of' : 'behind'} ${median.name}`
     )
   })
 }
@@ -324,7 +325,7 @@ export const movingReplicas = ({streams}: System): ObjectProblem[] =>
 
 export const waitingRequests = (system: System): ObjectProblem[] =>
   checkEachServer(system, ({jetstream: {pending} = {pending: 0}}) => {
-    return pending >= MAX_REQUESTS && counted(pending, 'waiting request')
+    return pending >= MANY_REQUESTS && counted(pending, 'waiting request')
   })
 
 /**
@@ -383,14 +384,15 @@ function problemsOfStream(
   const version = findVersion(system, stream)
   return problems.map((problem) => {
     const {consumer, evidence, severity, commands} = problem
-    const {command, ...ways} = completeAdvice(problem, setup, version, listDomainFlags(stream))
+    const {command, ...advice} = completeAdvice(problem, setup, version, listDomainFlags(stream))
+    // Without any of these, the command is a plain `info`, and doctor shows its own instead.
     const hasCommand = commands ?? LINT_CHECKS[check].command ?? LINT_CHECKS[check].advice
     return {
       command: hasCommand ? `${command} # as a user of account ${stream.account}` : undefined,
       object: consumer ? consumerTitle(stream, consumer) : formatStreamTitle(stream),
       evidence,
       severity,
-      ...ways,
+      ...advice,
     }
   })
 }

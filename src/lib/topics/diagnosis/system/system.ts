@@ -1,3 +1,6 @@
+// Each server reports only its own view: its routes, and its replicas of streams and consumers.
+// `readSystem` merges these answers into one `System`, the facts for `system/rules.ts`.
+
 import {allInOrder} from '#core/base/concurrent.ts'
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
@@ -33,7 +36,9 @@ export type RaftGroup = {
   size: number
   /** Members that answered, and their leader; '' for none. */
   members: {name: string; leader: string}[]
+  /** The member that has answered as the leader, if any. */
   leader?: string
+  /** As the leader reports them or, without one, the member that was added last. */
   peers: Peer[]
   /** Whether some members may be running, but were not asked. */
   isPartlySeen?: boolean
@@ -67,7 +72,10 @@ export type SystemStream = RaftGroup & {
 export type OwnAccount = {
   /** Undefined if the server does not report it (before 2.10). */
   name?: string
-  /** Streams with the names of their `consumers`, and each `consumer` of other streams. */
+  /**
+   * An entry without `consumer` is a stream that is offline, with all its `consumers`. An entry
+   * with `consumer` is one offline consumer of a stream that was reported.
+   */
   offline: {stream: string; consumer?: string; consumers: string[]}[]
   /** Why the streams could not be listed. */
   failure?: string
@@ -159,7 +167,11 @@ export async function readSystem(ask: AskServers): Promise<System> {
           const name = own.name || id
           const storage = space(own.storage, own.reserved_storage)
           const memory = space(own.memory, own.reserved_memory)
-          const account = entry(accounts, [server.domain, name], () => ({name, storage, memory}))
+          const account = getOrCreate(accounts, [server.domain, name], () => ({
+            name,
+            storage,
+            memory,
+          }))
 
           // Each server reports the usage on all servers together. Some may not have the latest
           // figures.
@@ -167,7 +179,9 @@ export async function readSystem(ask: AskServers): Promise<System> {
           account.memory.used = Math.max(account.memory.used, memory.used)
           for (const detail of details) {
             const key = [server.domain, detail.cluster.name || server.id, name, detail.name]
-            const stream = entry(streams, key, () => emptyStream(detail.name, name, server.domain))
+            const stream = getOrCreate(streams, key, () =>
+              emptyStream(detail.name, name, server.domain),
+            )
             addReplica(stream, server, detail)
           }
         }
@@ -233,7 +247,7 @@ function findUnhealthy(answers: Health[], streams: SystemStream[]): System['unhe
   })
 }
 
-function entry<T>(map: Map<string, T>, names: string[], create: () => T): T {
+function getOrCreate<T>(map: Map<string, T>, names: string[], create: () => T): T {
   const key = JSON.stringify(names)
   const found = map.get(key) ?? create()
   map.set(key, found)
@@ -242,7 +256,10 @@ function entry<T>(map: Map<string, T>, names: string[], create: () => T): T {
 
 const emptyGroup = (): RaftGroup => ({size: 0, members: [], peers: []})
 
-/** Only the leader of a group knows the state of the other members. */
+/**
+ * Adds the report of one member. It replaces the size and the peers of the group, unless the leader
+ * has reported before: only the leader knows the state of the other members.
+ */
 function addMember(group: RaftGroup, name: string, cluster: typeof GROUP): void {
   const {leader, cluster_size} = cluster
   group.members.push({name, leader})

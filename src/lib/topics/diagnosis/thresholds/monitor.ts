@@ -1,3 +1,6 @@
+// Compares a stream or consumer with thresholds. Each threshold has one name, which is both a flag
+// of `server check` and, after `PREFIX`, a key in the metadata. The flag overrides the metadata.
+
 import {followsGoClient} from '#core/base/compat.ts'
 import {type Integer, integerOrZero, maxInteger, plus} from '#core/base/integers.ts'
 import {isObject} from '#core/base/json.ts'
@@ -40,7 +43,8 @@ const orNone =
 /** Each threshold has a flag, and a reader for its value in metadata. */
 const COUNT = {wanted: 'a count', read: orNone<Integer>(parseCount)}
 const atCount = (summary: string) => ({...COUNT, flag: countFlag({summary})})
-const atLimit = (summary: string) => ({...COUNT, flag: countLimit(summary)})
+/** Like `atCount`, but the flag accepts -1 for no threshold, too. */
+const atCountOrNone = (summary: string) => ({...COUNT, flag: countLimit(summary)})
 const afterTime = (summary: string) => ({
   wanted: 'a duration',
   read: orNone(parseMilliseconds),
@@ -117,7 +121,8 @@ export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
  * Compares a stream with the given thresholds and those in its metadata, such as
  * `io.nats.monitor.msgs-warn`.
  *
- * @param mirrorLag what a comparison with the origin has shown
+ * @param mirrorLag from a comparison with the origin; undefined without a result of one
+ * @param mirrorProblem completes `the mirror …`, if that comparison has shown a problem
  */
 export function monitorStream(
   info: StreamInfo,
@@ -275,12 +280,12 @@ function measureMirror({lag, silence}: Follower, thresholds: StreamThresholds): 
 }
 
 export const CONSUMER_THRESHOLDS = {
-  'outstanding-ack-critical': atLimit('Critical at this many unacknowledged messages'),
-  'waiting-critical': atLimit('Critical at this many waiting pull requests'),
-  'unprocessed-critical': atLimit('Critical at this many undelivered messages'),
+  'outstanding-ack-critical': atCountOrNone('Critical at this many unacknowledged messages'),
+  'waiting-critical': atCountOrNone('Critical at this many waiting pull requests'),
+  'unprocessed-critical': atCountOrNone('Critical at this many undelivered messages'),
   'last-delivery-critical': afterTime('Critical when nothing was delivered for this long'),
   'last-ack-critical': afterTime('Critical when nothing was acknowledged for this long'),
-  'redelivery-critical': atLimit('Critical at this many redelivered messages'),
+  'redelivery-critical': atCountOrNone('Critical at this many redelivered messages'),
   ...peerThresholds('consumer'),
   pinned: {
     ...SWITCH,

@@ -64,12 +64,18 @@ export function lacksReplicas({config, cluster}: Replicated): boolean {
   return isKnown && !cluster?.desired && others + 1 < (config?.num_replicas ?? 1)
 }
 
-/** Servers take seconds for a list with unreachable streams, which raises an alert anyway. */
+/**
+ * Whether a listing is worth reading again, because a stream may be healthy a moment later. One
+ * with unreachable streams is not: servers take seconds for it, and it raises an alert anyway.
+ */
 export const hasUnsettled = (listing: Listing<Replicated>): boolean =>
   listUnreachable(listing).length === 0 &&
   listing.items.some((item) => isUnsettled(item) || lacksReplicas(item))
 
-/** Reads a second time if the first answer would raise an alert that may be false. */
+/**
+ * Reads a second time if the first answer would raise an alert that may be false. With a timeout of
+ * 0, `poll` stops after its minimum of attempts.
+ */
 export const readSettled = <T>(read: () => Promise<T>, isDoubtful: (value: T) => boolean) =>
   poll(read, {timeout: 0, minAttempts: 2, interval: 300, until: (value) => !isDoubtful(value)})
 
@@ -80,9 +86,9 @@ export function checkLeader({cluster}: Replicated, silence?: number): CheckVerdi
 
   // Right after its election, a leader has not seen anybody yet.
   const down = listDownReplicas(cluster, silence)
-  const isLost = down.some((peer) => readFollower(peer).silence < Infinity)
+  const wasAnySeen = down.some((peer) => readFollower(peer).silence < Infinity)
   const size = 1 + listFollowers(cluster).filter(({pending}) => !pending).length
-  if (!isLost || down.length < size / 2) return {statuses: [], measures: []}
+  if (!wasAnySeen || down.length < size / 2) return {statuses: [], measures: []}
   return fail(`there is no quorum: ${describeDown(down.map(({name}) => name))}`)
 }
 
@@ -104,19 +110,21 @@ export function checkPeers(
 
   const members = listFollowers(cluster).filter(({pending}) => !pending)
   const size = members.length + (cluster.leader ? 1 : 0)
-  const silent = listDownReplicas(cluster, silence)
-  const down = members.filter(
-    (peer) => expected && cluster.leader && (peer.offline || silent.includes(peer)),
+  const downReplicas = listDownReplicas(cluster, silence)
+  // With `peer-expect`, a member that is down does not count. Only a leader knows who is down.
+  const expectedButDown = members.filter(
+    (peer) => expected && cluster.leader && (peer.offline || downReplicas.includes(peer)),
   )
   const lagStatuses = checkLag(cluster, lag)
   const silenceStatuses = checkFollowers('replica', members.map(readFollower), {silence})
 
   return {
     statuses: [
-      ...(expected && (down.length === 0 || size !== expected)
+      // The right number of peers is not reported as OK while one of them is down.
+      ...(expected && (expectedButDown.length === 0 || size !== expected)
         ? [expectCount(size, 'peer', expected, expected)]
         : []),
-      ...down.map(({name}) => criticalUnless(false, `${name} is down`)),
+      ...expectedButDown.map(({name}) => criticalUnless(false, `${name} is down`)),
       ...lagStatuses.statuses,
       ...silenceStatuses.statuses,
     ],

@@ -1,3 +1,6 @@
+// The result of a monitoring check is a verdict. It has statuses, each a level with a text, and
+// measures, the numbers for graphs. A limit is a threshold at which a value changes its level.
+
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
@@ -67,6 +70,7 @@ export function compareWithLimits(
   return level ? [{level, text}] : []
 }
 
+/** With `true`, this is a plain OK status. */
 export const criticalUnless = (isMet: boolean, text: string): CheckStatus => ({
   level: isMet ? 'ok' : 'critical',
   text,
@@ -139,7 +143,8 @@ export function checkFollowers(
   const lagged = followers.filter(({lag}) => isOver(lag, limits.lag))
   const inactive = followers.filter(({silence}) => isOver(silence, limits.silence))
 
-  const isAllWell = !followers.some(({isOutdated}) => isOutdated)
+  // An outdated follower may be behind although it has reached no limit.
+  const canReportOk = !followers.some(({isOutdated}) => isOutdated)
   const describe = (
     wrong: Follower[],
     how: string,
@@ -154,7 +159,7 @@ export function checkFollowers(
         ),
       ]
     }
-    return isAllWell ? [criticalUnless(true, `${noun}s are ${good}`)] : []
+    return canReportOk ? [criticalUnless(true, `${noun}s are ${good}`)] : []
   }
 
   const statuses = [
@@ -201,6 +206,7 @@ export const alertFlags = <Name extends string, F>(
     [flag in `${Name}-warn` | `${Name}-critical`]: F
   }
 
+/** A flag for the duration that raises an alert. */
 export const time = (summary: string) => durationFlag({summary})
 
 type Pair = Pick<CheckLimits, 'warn' | 'critical'>
@@ -208,7 +214,8 @@ type Pair = Pick<CheckLimits, 'warn' | 'critical'>
 /**
  * Reads the limits of a pair of flags. A default that contradicts the given flag is ignored.
  *
- * @param isLow whether low values raise the alert; if undefined, the order of the limits decides
+ * @param isLow whether low values raise the alert. Without the last argument, they do not. If that
+ *   argument is given without `isLow`, the order of the limits decides.
  * @throws UsageError when the alert would come before the warning
  */
 export function readLimits<W extends string, C extends string>(
@@ -218,10 +225,10 @@ export function readLimits<W extends string, C extends string>(
   {defaults = {}, isLow}: {defaults?: Pair; isLow?: boolean} = {isLow: false},
 ): CheckLimits {
   const given: Pair = {warn: options[warnFlag], critical: options[criticalFlag]}
-  const isWrong = ({warn, critical}: Pair) =>
+  const isInWrongOrder = ({warn, critical}: Pair) =>
     isLow !== undefined && Boolean(warn && critical && (isLow ? warn < critical : warn > critical))
 
-  if (isWrong(given)) {
+  if (isInWrongOrder(given)) {
     const order = isLow ? 'below' : 'above'
     throw new UsageError(
       `--${warnFlag} is ${order} --${criticalFlag}: the warning would come after the critical alert`,
@@ -231,7 +238,7 @@ export function readLimits<W extends string, C extends string>(
   }
 
   const {warn = defaults.warn, critical = defaults.critical} = given
-  return {...(isWrong({warn, critical}) ? given : {warn, critical}), isLow}
+  return {...(isInWrongOrder({warn, critical}) ? given : {warn, critical}), isLow}
 }
 
 /**

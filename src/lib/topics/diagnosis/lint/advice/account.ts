@@ -7,24 +7,31 @@ import {
 } from '#core/jetstream/api/account-limits.ts'
 import type {Situation} from '../checks/check.ts'
 
-/** A higher limit takes at most half of what is free, so that other streams still find room. */
+/**
+ * Lowers a new size limit to what the account allows, in whole KiB. The stream gets at most half of
+ * what is free, so that other streams still find room.
+ *
+ * @returns undefined if the lowered limit is not above the current limit and size of the stream
+ */
 function fitSize(wanted: number, {account, stream: {config, state}}: Situation) {
   const tier = findTierOrAccount(account, config)
   const kind = findStorageKind(config)
   const free = findStorageLimit(account, config) - Number(tier[`reserved_${kind}`] ?? 0)
+  // The limit of a tier is for one replica. Without tiers, all replicas count against the limit.
   const copies = tier === account ? config.num_replicas || 1 : 1
   const perStream = Number(tier.limits?.[`${kind}_max_stream_bytes`])
   const current = Math.max(0, Number(config.max_bytes))
-  const most = Math.min(current + free / copies / 2, perStream > 0 ? perStream : Infinity)
-  if (wanted <= most) return wanted
+  const allowed = Math.min(current + free / copies / 2, perStream > 0 ? perStream : Infinity)
+  if (wanted <= allowed) return wanted
 
-  const size = Math.floor(most / 1024) * 1024
+  const size = Math.floor(allowed / 1024) * 1024
   return size > Math.max(current, Number(state.bytes)) ? size : undefined
 }
 
 /** Adapts the value of a flag to the account. Returns undefined if it allows none that helps. */
 function fitValue(flag: string | undefined, value: string, situation: Situation) {
   if (flag === '--replicas') {
+    // Without a tier for the advised number, take 5: it is the only other odd number above 1.
     const counts = [Number(value), 5]
     return counts.find((count) => !lacksTier(situation.account, {num_replicas: count}))?.toString()
   }

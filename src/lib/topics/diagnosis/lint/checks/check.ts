@@ -1,3 +1,6 @@
+// The type of a check of `lint`, and helpers for writing one. `inState`, `inStream` and
+// `inEachConsumer` create its `find`. `forConsumer` creates its `command` or `advice`.
+
 import type {Behaviour} from '#core/base/server-versions.ts'
 import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
 import {findBucketKind} from '#core/jetstream/bucket/kind.ts'
@@ -6,6 +9,7 @@ import type {HealthProblem, ProblemCause} from '#core/jetstream/health/health.ts
 import type {ObjectProblem, Severity} from '#core/output/layout/findings.ts'
 import type {Consumer, LintedStream, StreamFacts} from '../setup.ts'
 
+/** What `lint` looks for in a stream or consumer. Users know it by its key in the catalog. */
 export type LintCheck = {
   /** Critical problems lose messages or process them twice. */
   severity: Severity
@@ -30,6 +34,7 @@ export type LintCheck = {
 /** `idle` is the time (ms) after which an unused consumer is a problem. */
 type FindOptions = {idle: number}
 
+/** What is wrong with a stream or, if `consumer` has a name, with that consumer of it. */
 export type LintProblem = Omit<ObjectProblem, 'object' | 'command'> & {
   consumer?: string
   causes?: ProblemCause[]
@@ -60,6 +65,7 @@ export const inState =
 /** The evidence, and the flags of `edit` that solve the problem, if that is safe. */
 type WithFlags = [evidence: string, ...flags: string[]]
 
+/** Finds at most one problem in a stream. With flags, its command is `stream edit`. */
 export const inStream =
   (find: (stream: LintedStream, setup: StreamFacts) => WithFlags | undefined): LintCheck['find'] =>
   (setup) => {
@@ -74,6 +80,10 @@ type FindInConsumer = (
   options: FindOptions,
 ) => WithFlags | LintProblem | undefined
 
+/**
+ * Finds at most one problem in each consumer. `find` returns a list to suggest `consumer edit`
+ * with its flags, and otherwise an object.
+ */
 export const inEachConsumer =
   (find: FindInConsumer): LintCheck['find'] =>
   ({stream, consumers}, options) =>
@@ -95,13 +105,17 @@ export const forConsumer =
     return consumer && give({...situation, consumer})
   }
 
+/** The words of `consumer VERB STREAM CONSUMER FLAGS…`. */
 export const onConsumer = (
   {stream, consumer}: ConsumerSituation,
   verb: string,
   ...flags: string[]
 ) => adviceCommand('consumer', verb, [stream.config.name, consumer.name], ...flags)
 
-/** The messages of a bucket say little, and those of an object store are chunks of any size. */
+/**
+ * The command that shows the first messages that wait for a consumer. There is none for buckets:
+ * their messages say little, and those of an object store are chunks of any size.
+ */
 export const showWaiting = forConsumer(({stream: {config}, consumer}) =>
   findBucketKind(config.name)
     ? undefined

@@ -51,6 +51,8 @@ const LIMIT_DELIVERIES = adviseWithGuide(
 /** A reset delivers everything after the ack floor again. Only a work queue deletes finished work. */
 function repeatsFinishedWork({stream: {config, state}, consumer}: ConsumerSituation): boolean {
   const {delivered, ack_floor: floor, num_ack_pending: unacknowledged} = consumer
+  // Both count what came after the ack floor. Each alone can be too high: sequences include
+  // messages that the filter skips, and deliveries include redeliveries.
   const sequences = minus(
     delivered.stream_seq,
     maxInteger(floor.stream_seq, minus(state.first_seq, 1)),
@@ -61,6 +63,7 @@ function repeatsFinishedWork({stream: {config, state}, consumer}: ConsumerSituat
   )
 }
 
+/** Advice for a consumer that has reached max ack pending. */
 export function endLimit({stream: {config}, consumer}: ConsumerSituation) {
   const allowed = config.consumer_limits.max_ack_pending
   return adviseOnLimit(config.name, consumer, allowed > 0 ? allowed : Infinity)
@@ -144,15 +147,20 @@ export const DELIVERY_CHECKS = {
     why: '`nats consumer watch` shows whether clients reject these messages, fail, or need longer.',
     find: inEachConsumer((consumer, stream) => {
       const {config, ack_floor, num_ack_pending: all} = consumer
-      const again = countRedeliveries(consumer)
-      const wait = Number(config.ack_wait)
-      if (config.ack_policy === 'none' || again === 0 || !mayHaveTimedOut(consumer, stream)) return
+      const redelivered = countRedeliveries(consumer)
+      const waitNanos = Number(config.ack_wait)
+      if (config.ack_policy === 'none' || redelivered === 0 || !mayHaveTimedOut(consumer, stream)) {
+        return
+      }
 
+      // The last acknowledgement must be recent: within ten ack waits, or within a minute.
       const silence = serverClock(consumer) - Date.parse(ack_floor.last_active)
-      if (!isTime(ack_floor.last_active) || silence > Math.max(MINUTE_MS, (10 * wait) / 1e6)) return
+      if (!isTime(ack_floor.last_active) || silence > Math.max(MINUTE_MS, (10 * waitNanos) / 1e6)) {
+        return
+      }
 
-      const messages = `${formatNumber(again)} of ${counted(all, 'unacknowledged message')}`
-      const evidence = `redelivered ${messages}; its ack wait is ${nanoDuration(wait)}`
+      const messages = `${formatNumber(redelivered)} of ${counted(all, 'unacknowledged message')}`
+      const evidence = `redelivered ${messages}; its ack wait is ${nanoDuration(waitNanos)}`
       return {evidence, commands: adviseOnTimeouts(stream.config.name, consumer).commands}
     }),
     // An expired ack wait cannot be observed.
@@ -174,8 +182,9 @@ export const DELIVERY_CHECKS = {
 
       if (batch > limit) {
         const evidence = `allows pulls of ${formatNumber(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`
-        const isRisky = limit === 1 || countRedeliveries(consumer) > 0
-        return isRisky ? {evidence} : [evidence, '--max-pending', String(batch)]
+        // No command raises a limit that keeps the order, or one of clients that fail.
+        const shouldKeepLimit = limit === 1 || countRedeliveries(consumer) > 0
+        return shouldKeepLimit ? {evidence} : [evidence, '--max-pending', String(batch)]
       }
       // A limit of 1 keeps the order, so requests are meant to wait.
       if (limit === 1 || unacknowledged < limit || waiting === 0 || num_pending === 0) return
@@ -215,10 +224,10 @@ export const DELIVERY_CHECKS = {
       const {config, delivered, ack_floor, push_bound, num_waiting, num_pending, paused} = consumer
       if (!config.durable_name || push_bound || num_waiting > 0 || paused) return
 
-      const known = [consumer.created, delivered.last_active, ack_floor.last_active].filter(isTime)
+      const times = [consumer.created, delivered.last_active, ack_floor.last_active].filter(isTime)
       // A server forgets the time of deliveries when it restarts.
-      const isKnown = delivered.consumer_seq === 0 || known.length > 1
-      const silence = serverClock(consumer) - maxOfList(known.map((time) => Date.parse(time)))
+      const isKnown = delivered.consumer_seq === 0 || times.length > 1
+      const silence = serverClock(consumer) - maxOfList(times.map((time) => Date.parse(time)))
       if (!isKnown || !(silence >= idle)) return
 
       const pending = num_pending > 0 ? ` and has ${counted(num_pending, 'pending message')}` : ''

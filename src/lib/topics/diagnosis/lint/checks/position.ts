@@ -108,8 +108,11 @@ function adviseOnClients(situation: ConsumerSituation): AdviceList {
   ]
 }
 
-/** The metadata of the server's own consumer names the mirror or source that it serves. */
-function adviseOnCopy({sourcing, problem}: Situation) {
+/**
+ * Advice for a consumer of the server itself, which copies messages to another stream. Its metadata
+ * may name that stream. Otherwise the text says "the copy it serves".
+ */
+function adviseOnSourcing({sourcing, problem}: Situation) {
   const {metadata} = sourcing.find(({name}) => name === problem.consumer)?.config ?? {}
   const read = (key: string) => metadata?.[`_nats.src.${key}`] ?? metadata?.[`_nats.mirror.${key}`]
   const copy = [read('stream'), read('domain')].filter(Boolean).join(' in domain ') || 'it serves'
@@ -156,7 +159,8 @@ export const POSITION_CHECKS = {
     find: inState('behind'),
     command: showWaiting,
     advice: (situation) => [
-      ...(forConsumer(adviseOnClients)(situation) ?? [adviseOnCopy(situation)]),
+      // `forConsumer` does not know the server's own consumers, which are in `sourcing`.
+      ...(forConsumer(adviseOnClients)(situation) ?? [adviseOnSourcing(situation)]),
       ...(situation.problem.severity === 'critical' ? keepLonger(situation.stream) : []),
     ],
   },
