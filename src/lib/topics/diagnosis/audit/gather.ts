@@ -1,3 +1,7 @@
+// Collects the archive of `audit gather`. Servers are asked in parallel, and each of them one
+// question at a time. A missing answer does not end the collection: it is recorded as a problem,
+// which makes the archive incomplete.
+
 import type {NatsConnection} from '@nats-io/nats-core'
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {toJson} from '#core/base/json.ts'
@@ -27,14 +31,17 @@ import {type ArchiveFile, withoutNames} from './archive-file.ts'
 import {type GatherSettings, type Scope, selectProfiles} from './gather-settings.ts'
 import {SubscriptionPages} from './subscription-pages.ts'
 
+/** After this many questions in a row without an answer, a server is not asked any more. */
 const MAX_UNANSWERED = 2
 
+/** What the requests to all servers share. */
 export type Gathering = {
   nc: NatsConnection
   archive: ArchiveFile
   settings: GatherSettings
   /** Milliseconds to wait for each answer. */
   timeout: number
+  /** What is missing in the archive. */
   problems: ArchiveFault[]
   /** Other lines for the log. */
   notes: Set<string>
@@ -52,14 +59,18 @@ export async function gather(
   signal: AbortSignal,
   progress: (done: number, all: number) => void,
 ): Promise<void> {
-  const requests = await Promise.all(
-    servers.map(async (server) => ({server, steps: await planSteps(gathering, server)})),
+  const plans = await Promise.all(
+    servers.map(async (server) => {
+      const collector = new ServerCollector(gathering, server)
+      const accounts = await collector.fetchAccountNames()
+      return {server, steps: collector.planSteps(accounts)}
+    }),
   )
-  const all = requests.reduce((sum, {steps}) => sum + steps.length, 0)
+  const all = plans.reduce((sum, {steps}) => sum + steps.length, 0)
   let done = 0
   const unfinished = new Set(servers)
 
-  const finished = forEachConcurrently(requests, CONCURRENCY.tasks, async ({server, steps}) => {
+  const finished = forEachConcurrently(plans, CONCURRENCY.tasks, async ({server, steps}) => {
     if (signal.aborted) return
     for (const step of steps) {
       await step()
@@ -76,133 +87,174 @@ export async function gather(
   }
 }
 
+/** The unit of progress: one question with all its pages, or all questions about one account. */
+type Step = () => Promise<void>
+
 /**
- * Returns all requests to a server. Each step asks one question, or all questions about one
- * account.
+ * Sends the requests to one server, and writes its answers to the archive. It gives up on a server
+ * that has stopped, or has left `MAX_UNANSWERED` questions in a row unanswered.
  */
-async function planSteps(
-  {nc, archive, settings, timeout, problems, notes, reporter}: Gathering,
-  server: ServerInfo,
-) {
-  const {scope, pageSize, cpuDuration} = settings
-  let unanswered = 0
-  let isOver = false
-  /** The same list for one account could disconnect a leaf node again. */
-  const tooLarge = new Set<ServerQuestion['kind']>()
+class ServerCollector {
+  private readonly gathering: Gathering
+  private readonly server: ServerInfo
+  private unansweredInARow = 0
+  private hasGivenUp = false
+  /** Not asked again, because the same list for one account could disconnect a leaf node too. */
+  private readonly tooLargeKinds = new Set<ServerQuestion['kind']>()
 
-  const miss = (fault: AnswerFault, artifact: string) => {
-    unanswered = fault.problem === NO_ANSWER || mayBeTooLarge(fault) ? unanswered + 1 : 0
-    isOver = fault.problem === STOPPED || unanswered === MAX_UNANSWERED
-    problems.push({...fault, ...(isOver ? {silent: true} : {artifact})})
+  constructor(gathering: Gathering, server: ServerInfo) {
+    this.gathering = gathering
+    this.server = server
   }
 
-  const ask = async (
-    question: ServerQuestion,
-    artifact: string,
-    take: (answer: ServerResponse) => Promise<unknown>,
-  ) => {
-    if (isOver) return
-    if (tooLarge.has(question.kind)) {
-      notes.add(`${server.name} was not asked for ${question.kind} again: ${MAY_BE_TOO_LARGE}`)
-      return
+  /** Asks for the accounts of the server. Returns none if the settings leave accounts out. */
+  async fetchAccountNames(): Promise<string[]> {
+    const {scope} = this.gathering.settings
+    const accounts: string[] = []
+    if (scope['account-endpoints'] && scope.details) {
+      await this.ask({kind: 'ACCOUNTZ'}, 'accounts', async ({data}) => {
+        accounts.push(...fitToModel(data.accounts, ['']))
+      })
     }
-
-    const maxWait = question.kind === 'PROFILEZ' ? timeout + cpuDuration : timeout
-    let isKnown = false
-    for await (const answer of requestPagesById(nc, server, question, maxWait)) {
-      isKnown = true
-      if (isFault(answer)) {
-        if (mayBeTooLarge(answer)) tooLarge.add(question.kind)
-        return miss(answer, artifact)
-      }
-      unanswered = 0
-      await take(answer)
-    }
-
-    if (!isKnown) {
-      notes.add(`${server.name}, version ${server.ver}, does not support ${question.kind}`)
-    }
+    return accounts
   }
 
-  /**
-   * @param account for a question about an account
-   * @param isWanted whether to write an answer to the archive
-   */
-  const keep = (
-    question: ServerQuestion,
-    account?: string,
-    isWanted = (_answer: ServerResponse) => true,
-  ) => {
+  /** The steps share the state of this object, so they have to run one after the other. */
+  planSteps(accounts: string[]): Step[] {
+    const {settings} = this.gathering
+    const {scope} = settings
+    const wantsStreams = scope.streams && scope.details
+    const wantsSubscriptions = scope['server-endpoints'] && scope.details
+    const questions = serverQuestions(scope).filter(
+      ({kind}) => scope['server-endpoints'] || (kind === 'JSZ' && wantsStreams),
+    )
+
+    return [
+      ...questions.map((question) => () => this.collect(question)),
+      ...(wantsSubscriptions ? [() => this.collectSubscriptions()] : []),
+      ...profileQuestions(settings).map((profile) => () => this.collectProfile(profile)),
+      ...accounts.map((account) => () => this.collectAccount(account)),
+    ]
+  }
+
+  private async collectAccount(account: string): Promise<void> {
+    for (const question of accountQuestions(account)) await this.collect(question, account)
+    await this.collectSubscriptions(account)
+  }
+
+  /** @param account for a question about an account */
+  private collect(question: ServerQuestion, account?: string): Promise<void> {
     const {kind} = question
-    const isInfo = kind === 'ACCOUNTZ' && account !== undefined
-    const file = isInfo
-      ? 'account_info'
-      : `${account === undefined ? '' : 'account_'}${REQUEST_KINDS[kind].file}`
-
-    return ask(question, file, async (answer) => {
-      if (!isWanted(answer)) return
-
-      const {data, text} = answer
-      const content = isInfo ? toJson({server: answer.server, data: data.account_detail}) : text
-      await archive.addAnswer(
-        file,
-        {server, account},
-        scope.details ? content : withoutNames(answer),
-      )
-      if (kind === 'JSZ' && scope.details) await keepJetStream(archive, scope, answer)
-    })
+    return this.ask(question, nameArtifact(kind, account), (answer) =>
+      this.writeAnswer(kind, answer, account),
+    )
   }
 
-  const keepSubscriptions = async (account?: string) => {
-    const pages = new SubscriptionPages(pageSize, account)
+  /** Without an account, collects the subscriptions of the whole server. */
+  private async collectSubscriptions(account?: string): Promise<void> {
+    const {settings, notes, reporter} = this.gathering
+    const pages = new SubscriptionPages(settings.pageSize, account)
     for (let question = pages.next(); question; question = pages.next()) {
-      await keep(question, account, ({data}) => pages.add(data))
+      await this.ask(question, nameArtifact('SUBSZ', account), async (answer) => {
+        const isPartOfList = pages.add(answer.data)
+        if (isPartOfList) await this.writeAnswer('SUBSZ', answer, account)
+      })
     }
     if (pages.repeated === 0) return
 
-    const note = `${server.name} repeated subscriptions on several pages, so others are missing; raise --subsz-page-size`
+    const note = `${this.server.name} repeated subscriptions on several pages, so others are missing; raise --subsz-page-size`
     if (!notes.has(note)) reporter.inform(note)
     notes.add(note)
   }
 
-  const keepProfile = ({file, question}: Profile) =>
-    ask(question, file, async ({data}) => {
+  private collectProfile({file, question}: Profile): Promise<void> {
+    const {server} = this
+    return this.ask(question, file, async ({data}) => {
       const {profile, error} = fitToModel(data, {profile: '', error: ''})
       if (error || !profile) {
-        miss({server: server.name, problem: error || 'its answer has no profile'}, file)
+        this.recordFault({server: server.name, problem: error || 'its answer has no profile'}, file)
       } else {
-        await archive.addProfile(file, {server}, Buffer.from(profile, 'base64'))
+        await this.gathering.archive.addProfile(file, {server}, Buffer.from(profile, 'base64'))
       }
     })
-
-  const wantsStreams = scope.streams && scope.details
-  const questions = serverQuestions(scope).filter(
-    ({kind}) => scope['server-endpoints'] || (kind === 'JSZ' && wantsStreams),
-  )
-  const profiles = profileQuestions(settings)
-
-  const accounts: string[] = []
-  if (scope['account-endpoints'] && scope.details) {
-    await ask({kind: 'ACCOUNTZ'}, 'accounts', async ({data}) =>
-      accounts.push(...fitToModel(data.accounts, [''])),
-    )
   }
 
-  return [
-    ...questions.map((question) => () => keep(question)),
-    ...(scope['server-endpoints'] && scope.details ? [() => keepSubscriptions()] : []),
-    ...profiles.map((profile) => () => keepProfile(profile)),
-    ...accounts.map((account) => async () => {
-      for (const question of accountQuestions(account)) await keep(question, account)
-      await keepSubscriptions(account)
-    }),
-  ]
+  /**
+   * Passes each page of the answer to `onPage`, or records why there is none.
+   *
+   * @param artifact what a fault reports as missing
+   */
+  private async ask(
+    question: ServerQuestion,
+    artifact: string,
+    onPage: (answer: ServerResponse) => Promise<void>,
+  ): Promise<void> {
+    const {server} = this
+    const {nc, settings, timeout, notes} = this.gathering
+    const {kind} = question
+    if (this.hasGivenUp) return
+    if (this.tooLargeKinds.has(kind)) {
+      notes.add(`${server.name} was not asked for ${kind} again: ${MAY_BE_TOO_LARGE}`)
+      return
+    }
+
+    const maxWait = kind === 'PROFILEZ' ? timeout + settings.cpuDuration : timeout
+    // A server that is too old for the question yields neither a page nor a fault.
+    let isSupported = false
+    for await (const answer of requestPagesById(nc, server, question, maxWait)) {
+      isSupported = true
+      if (isFault(answer)) {
+        if (mayBeTooLarge(answer)) this.tooLargeKinds.add(kind)
+        this.recordFault(answer, artifact)
+        return
+      }
+      this.unansweredInARow = 0
+      await onPage(answer)
+    }
+
+    if (!isSupported) notes.add(`${server.name}, version ${server.ver}, does not support ${kind}`)
+  }
+
+  /** Records the artifact as missing or, if this fault is the last, the whole server as `silent`. */
+  private recordFault(fault: AnswerFault, artifact: string): void {
+    const isUnanswered = fault.problem === NO_ANSWER || mayBeTooLarge(fault)
+    this.unansweredInARow = isUnanswered ? this.unansweredInARow + 1 : 0
+    this.hasGivenUp = fault.problem === STOPPED || this.unansweredInARow === MAX_UNANSWERED
+    this.gathering.problems.push({...fault, ...(this.hasGivenUp ? {silent: true} : {artifact})})
+  }
+
+  private async writeAnswer(
+    kind: ServerQuestion['kind'],
+    answer: ServerResponse,
+    account?: string,
+  ): Promise<void> {
+    const {archive, settings} = this.gathering
+    const {scope} = settings
+    const artifact = nameArtifact(kind, account)
+    const text =
+      artifact === ACCOUNT_INFO
+        ? toJson({server: answer.server, data: answer.data.account_detail})
+        : answer.text
+
+    const about = {server: this.server, account}
+    await archive.addAnswer(artifact, about, scope.details ? text : withoutNames(answer))
+    if (kind === 'JSZ' && scope.details) await writeAccountsAndStreams(archive, scope, answer)
+  }
+}
+
+const ACCOUNT_INFO = 'account_info'
+
+/** An artifact is a kind of answers, such as `variables`. It names their folder. */
+function nameArtifact(kind: ServerQuestion['kind'], account?: string): string {
+  const {file} = REQUEST_KINDS[kind]
+  if (account === undefined) return file
+  return kind === 'ACCOUNTZ' ? ACCOUNT_INFO : `account_${file}`
 }
 
 /**
  * Writes each account and stream to a separate file as well, where the Go client looks for them.
  */
-async function keepJetStream(
+async function writeAccountsAndStreams(
   archive: ArchiveFile,
   scope: Scope,
   {server, data}: ServerResponse,
