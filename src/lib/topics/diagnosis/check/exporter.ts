@@ -43,51 +43,50 @@ function readTimeLimit({headers}: IncomingMessage): number | undefined {
   return timeout - Math.min(RESERVE.most, RESERVE.share * timeout)
 }
 
-/**
- * Starts a web server that runs the checks for each request of Prometheus. Simultaneous requests
- * share the results.
- *
- * @returns its URL; `reload` reads the checks and the certificate again, and keeps the previous
- *   ones after an error
- */
-export async function startExporter({
-  port,
-  host,
-  tls,
-  namespace,
-  format,
-  load,
-  reporter,
-}: ExporterOptions) {
-  let jobs = await load()
-  let running: Scrape | undefined
-  let scrapes = 0
-  let failures = 0
-  let isCurrent = true
+/** Runs the checks on demand, and counts the runs. Simultaneous requests share one run. */
+class Scraper {
+  private jobs: CheckJob[]
+  private running: Scrape | undefined
+  private scrapes = 0
+  /** How often a check could not reach its object. */
+  private failures = 0
+  private hasReloadFailed = false
 
-  const start = (): Scrape => {
-    const results: CheckResult[] = []
-    const done = runAll(jobs, undefined, results).finally(() => {
-      running = undefined
-      failures += results.filter(({isReached}) => !isReached).length
-    })
-    scrapes++
-    return {jobs, results, done, started: performance.now()}
+  constructor(jobs: CheckJob[]) {
+    this.jobs = jobs
   }
 
-  const run = async (request: IncomingMessage) => {
-    running ??= start()
-    const {jobs, results, done, started} = running
-    const limit = readTimeLimit(request)
-    await (limit ? waitAtMost(limit, done) : done)
+  /** A scrape that is running keeps its checks. */
+  replaceJobs(jobs: CheckJob[]): void {
+    this.jobs = jobs
+    this.hasReloadFailed = false
+  }
+
+  recordFailedReload(): void {
+    this.hasReloadFailed = true
+  }
+
+  /**
+   * Starts a scrape, or joins the one that is running.
+   *
+   * @param timeLimit milliseconds after which the remaining checks are reported as unfinished
+   */
+  async scrape(timeLimit?: number): Promise<{results: CheckResult[]; duration: number}> {
+    this.running ??= this.start()
+    const {jobs, results, done, started} = this.running
+    await (timeLimit ? waitAtMost(timeLimit, done) : done)
 
     const duration = performance.now() - started
     return {results: jobs.map((job, i) => results[i] ?? toUnfinished(job, duration)), duration}
   }
 
-  const metrics = async (request: IncomingMessage) => {
-    const {results, duration} = await run(request)
-    const own: MetricSample[] = [
+  async waitUntilIdle(): Promise<void> {
+    await this.running?.done.catch(() => {})
+  }
+
+  /** @param duration of the scrape, in milliseconds */
+  listExporterMetrics(duration: number): MetricSample[] {
+    return [
       {
         name: 'exporter_scrape_duration_seconds',
         value: duration / 1000,
@@ -95,53 +94,81 @@ export async function startExporter({
       },
       {
         name: 'exporter_scrapes_total',
-        value: scrapes,
+        value: this.scrapes,
         help: 'How often the checks were run',
         isCounter: true,
       },
       {
         name: 'exporter_failures_total',
-        value: failures,
+        value: this.failures,
         help: 'Checks that could not look',
         isCounter: true,
       },
       {
         name: 'exporter_config_current',
-        value: isCurrent ? 1 : 0,
+        value: this.hasReloadFailed ? 0 : 1,
         help: 'Whether the last reload succeeded',
       },
     ]
-    return renderMetrics(results, namespace, own)
   }
 
-  const answer = async (request: IncomingMessage, response: ServerResponse) => {
-    const {method, url = ''} = request
-    const [path] = url.split('?')
-    const send = (code: number, text: string, type = 'text/plain; charset=utf-8') =>
-      response.writeHead(code, {'content-type': type}).end(method === 'HEAD' ? '' : `${text}\n`)
+  private start(): Scrape {
+    const {jobs} = this
+    const results: CheckResult[] = []
+    const done = runAll(jobs, undefined, results).finally(() => {
+      this.running = undefined
+      this.failures += results.filter(({isReached}) => !isReached).length
+    })
+    this.scrapes++
+    return {jobs, results, done, started: performance.now()}
+  }
+}
 
-    try {
-      if (method !== 'GET' && method !== 'HEAD') {
-        send(405, 'only GET is supported')
-      } else if (path === '/metrics') {
-        send(200, await metrics(request), 'text/plain; version=0.0.4; charset=utf-8')
-      } else if (path === '/') {
-        send(200, `${await renderSummaryAs((await run(request)).results, namespace)[format]()}`)
-      } else {
-        send(404, 'use /metrics for Prometheus, or / for text')
-      }
-    } catch (error) {
-      const {message} = describeError(error)
-      reporter.inform(message)
-      send(500, message)
+async function answerRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  scraper: Scraper,
+  {namespace, format, reporter}: ExporterOptions,
+): Promise<void> {
+  const {method, url = ''} = request
+  const [path] = url.split('?')
+  const send = (code: number, text: string, type = 'text/plain; charset=utf-8') =>
+    response.writeHead(code, {'content-type': type}).end(method === 'HEAD' ? '' : `${text}\n`)
+
+  try {
+    if (method !== 'GET' && method !== 'HEAD') {
+      send(405, 'only GET is supported')
+    } else if (path === '/metrics') {
+      const {results, duration} = await scraper.scrape(readTimeLimit(request))
+      const metrics = await renderMetrics(results, namespace, scraper.listExporterMetrics(duration))
+      send(200, metrics, 'text/plain; version=0.0.4; charset=utf-8')
+    } else if (path === '/') {
+      const {results} = await scraper.scrape(readTimeLimit(request))
+      send(200, `${await renderSummaryAs(results, namespace)[format]()}`)
+    } else {
+      send(404, 'use /metrics for Prometheus, or / for text')
     }
+  } catch (error) {
+    const {message} = describeError(error)
+    reporter.inform(message)
+    send(500, message)
   }
+}
+
+/**
+ * Starts a web server that runs the checks for each request of Prometheus.
+ *
+ * @returns its URL; `reload` reads the checks and the certificate again, and keeps the previous
+ *   ones after an error
+ */
+export async function startExporter(options: ExporterOptions) {
+  const {port, host, tls, load, reporter} = options
+  const scraper = new Scraper(await load())
 
   const server: Server | SecureServer = tls ? createSecureServer(readTls(tls)) : createServer()
-  server.on(
-    'request',
-    (request: IncomingMessage, response: ServerResponse) => void answer(request, response),
-  )
+  server.on('request', (request: IncomingMessage, response: ServerResponse) => {
+    void answerRequest(request, response, scraper, options)
+  })
   server.listen({port, host})
   await once(server, 'listening')
 
@@ -151,14 +178,12 @@ export async function startExporter({
 
     async reload() {
       try {
-        const loaded = await load()
-        const files = tls && readTls(tls)
-        if (files) (server as SecureServer).setSecureContext(files)
-        jobs = loaded
-        isCurrent = true
+        const jobs = await load()
+        if (tls) (server as SecureServer).setSecureContext(readTls(tls))
+        scraper.replaceJobs(jobs)
         reporter.inform(`Reloaded the configuration: ${counted(jobs.length, 'check')}`)
       } catch (error) {
-        isCurrent = false
+        scraper.recordFailedReload()
         reporter.inform(`Keeping the previous configuration: ${describeError(error).message}`)
       }
     },
@@ -166,7 +191,7 @@ export async function startExporter({
     async stop() {
       server.close()
       server.closeAllConnections()
-      await running?.done.catch(() => {})
+      await scraper.waitUntilIdle()
     },
   }
 }
