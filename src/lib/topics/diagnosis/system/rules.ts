@@ -137,43 +137,59 @@ export function describeSilent(servers: string[]): string {
  * that is known to other servers and did not answer. Members of JetStream are reported for as long
  * as they are down, although the others stop counting them.
  */
-export function silentServers({servers, faults, routes, gateways, meta}: System): ObjectProblem[] {
-  const answered = new Set(servers.flatMap(({id, name}) => [id, name]))
-  // A server that hangs keeps its connections.
-  const connected = [...routes.values()].flatMap((remotes) =>
-    [...remotes.values()].map(({name}) => name),
-  )
-
-  // The member that was seen most recently is the most likely one.
-  const members = [...meta.values()]
-    .flatMap(({peers}) => peers)
-    .toSorted((a, b) => (a.silence < b.silence ? -1 : 1))
-  const remotes = [...gateways.values()].flatMap((outbound) => [...outbound])
-  const unnamed = remotes.flatMap(([cluster, id]) =>
-    answered.has(id) ? [] : [`a server of cluster ${cluster}`],
-  )
-  const known = new Set([...connected, ...members.map(({name}) => name), ...unnamed])
-  const names = [...known].filter(
-    (name) => !answered.has(name) && !faults.some(({server}) => server === name),
-  )
+export function silentServers(system: System): ObjectProblem[] {
+  const {faults} = system
+  const answered = listAnswered(system)
+  const routed = listRouteTargets(system)
+  const candidates = listCandidateNames(system)
 
   // A slow server may have failed to answer several questions. It is reported once.
   const distinct = faults.filter(
     ({server}, i) => !server || faults.findIndex((other) => other.server === server) === i,
   )
-  const silent = distinct.map(({server: object = names.shift() ?? UNKNOWN_SERVER, problem}) => {
-    const links = connected.filter((name) => name === object).length
-    return {
-      object,
-      evidence:
-        links > 0 ? `${problem}, though it is connected to ${counted(links, 'server')}` : problem,
-    }
-  })
+  const silent: ObjectProblem[] = []
+  for (const {server, problem} of distinct) {
+    let object = server
+    if (object === undefined) object = candidates.shift() ?? UNKNOWN_SERVER
+    // A server that hangs keeps its connections.
+    const links = routed.filter((name) => name === object).length
+    const remark = links > 0 ? `, though it is connected to ${counted(links, 'server')}` : ''
+    silent.push({object, evidence: problem + remark})
+  }
 
-  const stopped = members
+  const stopped = listMetaPeers(system)
     .filter(({isOnline, isStopped}) => isStopped || !isOnline)
     .filter(({name}) => !answered.has(name) && !silent.some(({object}) => object === name))
   return [...silent, ...stopped.map((peer) => ({object: peer.name, evidence: offline(peer)}))]
+}
+
+/** The IDs and the names of the servers that answered. */
+const listAnswered = ({servers}: Servers) => new Set(servers.flatMap(({id, name}) => [id, name]))
+
+/** The name of a server, once for each server that has a route to it. */
+const listRouteTargets = ({routes}: System): string[] =>
+  [...routes.values()].flatMap((remotes) => [...remotes.values()].map(({name}) => name))
+
+/** The member that was seen most recently comes first. */
+const listMetaPeers = ({meta}: System): Peer[] =>
+  [...meta.values()]
+    .flatMap(({peers}) => peers)
+    .toSorted((a, b) => (a.silence < b.silence ? -1 : 1))
+
+/**
+ * Names for faults that have none, the most likely first: servers that others know from a route,
+ * the meta group or a gateway, and that have neither answered nor a fault with their name.
+ */
+function listCandidateNames(system: System): string[] {
+  const answered = listAnswered(system)
+  const members = listMetaPeers(system).map(({name}) => name)
+  const behindGateways = [...system.gateways.values()]
+    .flatMap((outbound) => [...outbound])
+    .flatMap(([cluster, id]) => (answered.has(id) ? [] : [`a server of cluster ${cluster}`]))
+
+  return [...new Set([...listRouteTargets(system), ...members, ...behindGateways])].filter(
+    (name) => !answered.has(name) && !system.faults.some(({server}) => server === name),
+  )
 }
 
 /** Finds pairs of servers without a route, so that messages of one do not reach the other. */

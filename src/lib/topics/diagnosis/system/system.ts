@@ -159,53 +159,13 @@ export async function readSystem(ask: AskServers): Promise<System> {
     }),
     ask(
       {kind: 'JSZ', options: {accounts: true, streams: true, consumer: true, config: true}},
-      ({server, data}) => {
-        for (const {id, stream_detail: details, ...own} of fitToModel(
-          data.account_details,
-          ACCOUNTS,
-        )) {
-          const name = own.name || id
-          const storage = space(own.storage, own.reserved_storage)
-          const memory = space(own.memory, own.reserved_memory)
-          const account = getOrCreate(accounts, [server.domain, name], () => ({
-            name,
-            storage,
-            memory,
-          }))
-
-          // Each server reports the usage on all servers together. Some may not have the latest
-          // figures.
-          account.storage.used = Math.max(account.storage.used, storage.used)
-          account.memory.used = Math.max(account.memory.used, memory.used)
-          for (const detail of details) {
-            const key = [server.domain, detail.cluster.name || server.id, name, detail.name]
-            const stream = getOrCreate(streams, key, () =>
-              emptyStream(detail.name, name, server.domain),
-            )
-            addReplica(stream, server, detail)
-          }
-        }
-      },
+      (answer) => addJetStreamAnswer(answer, accounts, streams),
     ),
   ])
   servers.sort((a, b) => (a.name < b.name ? -1 : 1))
 
-  const meta = new Map<string, RaftGroup>()
-  for (const {name, jetstream} of servers) {
-    if (!jetstream?.meta) continue
-    const group = meta.get(jetstream.domain) ?? emptyGroup()
-    addMember(group, name, jetstream.meta)
-    meta.set(jetstream.domain, group)
-  }
-
-  // A leader notices later than we do that a server is unavailable.
-  const answered = new Set(servers.map(({name}) => name))
-  for (const {leader, peers} of [...meta.values(), ...streams.values()]) {
-    for (const peer of peers) {
-      peer.isOnline =
-        (peer.isOnline || !leader) && (missing.length === 0 || answered.has(peer.name))
-    }
-  }
+  const meta = buildMetaGroups(servers)
+  correctOnlineStates([...meta.values(), ...streams.values()], servers, missing.length > 0)
 
   const origins = findOrigins([...streams.values()])
   const domains = new Set(servers.flatMap(({jetstream}) => jetstream?.domain ?? []))
@@ -224,6 +184,56 @@ export async function readSystem(ask: AskServers): Promise<System> {
     meta,
     streams: [...streams.values()],
     accounts: [...accounts.values()],
+  }
+}
+
+/** Merges what one server reports into the accounts and streams of all servers. */
+function addJetStreamAnswer(
+  {server, data}: ServerResponse,
+  accounts: Map<string, System['accounts'][number]>,
+  streams: Map<string, SystemStream>,
+): void {
+  for (const reported of fitToModel(data.account_details, ACCOUNTS)) {
+    const name = reported.name || reported.id
+    // For an account in this answer, `reserved_…` is its limit.
+    const storage = space(reported.storage, reported.reserved_storage)
+    const memory = space(reported.memory, reported.reserved_memory)
+    const account = getOrCreate(accounts, [server.domain, name], () => ({name, storage, memory}))
+
+    // Each server reports the usage on all servers together. Some may not have the latest figures.
+    account.storage.used = Math.max(account.storage.used, storage.used)
+    account.memory.used = Math.max(account.memory.used, memory.used)
+    for (const detail of reported.stream_detail) {
+      const key = [server.domain, detail.cluster.name || server.id, name, detail.name]
+      const stream = getOrCreate(streams, key, () => emptyStream(detail.name, name, server.domain))
+      addReplica(stream, server, detail)
+    }
+  }
+}
+
+function buildMetaGroups(servers: ServerFacts[]): System['meta'] {
+  const meta = new Map<string, RaftGroup>()
+  for (const {name, jetstream} of servers) {
+    if (!jetstream?.meta) continue
+    const group = meta.get(jetstream.domain) ?? emptyGroup()
+    addMember(group, name, jetstream.meta)
+    meta.set(jetstream.domain, group)
+  }
+  return meta
+}
+
+/**
+ * A peer is offline if its leader says so. Without a leader, the reports on peers are not trusted.
+ * If answers are missing, a peer that has not answered is offline too: a leader notices that later.
+ */
+function correctOnlineStates(groups: RaftGroup[], servers: ServerFacts[], lacksAnswers: boolean) {
+  const answered = new Set(servers.map(({name}) => name))
+  for (const {leader, peers} of groups) {
+    for (const peer of peers) {
+      const isOfflineForLeader = Boolean(leader) && !peer.isOnline
+      const hasNotAnswered = lacksAnswers && !answered.has(peer.name)
+      peer.isOnline = !isOfflineForLeader && !hasNotAnswered
+    }
   }
 }
 
