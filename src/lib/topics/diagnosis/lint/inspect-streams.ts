@@ -121,17 +121,9 @@ export async function inspectStreams(
     const orphans = checks.includes('orphans')
       ? await limitTask(() => abandonedChunks(api, info, coverage.unchecked))
       : []
-    const {mirror} = info.config
-    const needsOrigin = mirror && checks.includes('origin')
-    const origin = needsOrigin
-      ? (findMirrorOrigin(info, items) ?? (await readOrigin(api, info)))
+    const origin = checks.includes('origin')
+      ? await readMirrorOrigin(api, info, items, coverage)
       : undefined
-    if (needsOrigin && !origin) {
-      const reason = mirror.external?.api ? ', which may be unreachable' : ''
-      coverage.unchecked.push(
-        `cannot compare mirror ${stream} with its origin ${formatOrigin(mirror)}${reason}`,
-      )
-    }
     const starts = checks.includes('source-start')
       ? await readSourceStarts(api, info, coverage)
       : []
@@ -151,6 +143,30 @@ export async function inspectStreams(
     onStream(createLintSetup(sample.info, sample.consumers, more), sample.info)
   }
   return coverage
+}
+
+/**
+ * Undefined if the stream is no mirror, or its origin cannot be read.
+ *
+ * @param listed the streams that need no further request
+ */
+async function readMirrorOrigin(
+  api: JetStreamApi,
+  info: StreamInfo,
+  listed: StreamInfo[],
+  coverage: Coverage,
+): Promise<StreamInfo | undefined> {
+  const {name, mirror} = info.config
+  if (!mirror) return undefined
+
+  const origin = findMirrorOrigin(info, listed) ?? (await readOrigin(api, info))
+  if (!origin) {
+    const reason = mirror.external?.api ? ', which may be unreachable' : ''
+    coverage.unchecked.push(
+      `cannot compare mirror ${name} with its origin ${formatOrigin(mirror)}${reason}`,
+    )
+  }
+  return origin
 }
 
 /** Reads the last sequence of the origin of each source that has a start sequence. */

@@ -1,6 +1,6 @@
 import {type Behaviour, serverHas} from '#core/base/server-versions.ts'
 import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
-import {adviceCommand, advise, formatCommands} from '#core/jetstream/health/advice.ts'
+import {type Advice, adviceCommand, advise, formatCommands} from '#core/jetstream/health/advice.ts'
 import type {Finding} from '#core/output/layout/findings.ts'
 import {LINT_CHECKS, type LintFinding} from '../catalog.ts'
 import type {Situation} from '../checks/check.ts'
@@ -17,6 +17,8 @@ const showInfo = ({stream: {config}, problem: {consumer}}: Situation): string[] 
 
 /**
  * The command and the advice of a finding as they are printed, for its servers and its account.
+ * `ways` is the advice with its commands as one line. `BEYOND_ACCOUNT` takes the place of commands
+ * that the account does not allow.
  *
  * @param version of the oldest server of the stream
  * @param flags connection flags for each command
@@ -32,15 +34,15 @@ export function completeAdvice(
   const situation = {...setup, problem, has, account}
   const check = LINT_CHECKS[problem.check]
   const format = (commands: string[][]) => formatCommands(commands.map(toBucketCommand), flags)
+  const toWay = ({text, commands}: Advice) => {
+    if (!commands) return {text}
+    const fitted = fitToAccount(commands, situation)
+    return fitted ? {text, command: format(fitted)} : BEYOND_ACCOUNT
+  }
 
-  const usual = check.command?.(situation) ?? showInfo(situation)
-  const own = fitToAccount(problem.commands ?? [usual], situation)
-  const ways = [!own && BEYOND_ACCOUNT, ...(check.advice?.(situation) ?? [])]
-    .filter((advice) => advice !== false)
-    .map(({text, commands}) => {
-      const fitted = commands && fitToAccount(commands, situation)
-      if (fitted) return {text, command: format(fitted)}
-      return commands ? BEYOND_ACCOUNT : {text}
-    })
-  return {command: format(own ?? [usual]), ...(ways.length > 0 && {ways})}
+  const defaultCommand = check.command?.(situation) ?? showInfo(situation)
+  const fittedCommands = fitToAccount(problem.commands ?? [defaultCommand], situation)
+  const ways = (check.advice?.(situation) ?? []).filter((advice) => advice !== false).map(toWay)
+  if (!fittedCommands) return {command: format([defaultCommand]), ways: [BEYOND_ACCOUNT, ...ways]}
+  return {command: format(fittedCommands), ...(ways.length > 0 && {ways})}
 }

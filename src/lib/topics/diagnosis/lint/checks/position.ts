@@ -54,45 +54,48 @@ function adviseOnAhead(situation: ConsumerSituation): AdviceList {
   }
   if (!consumer.config.durable_name) return [advise('restart its client, which creates it again')]
 
-  const remove = onConsumer(situation, 'rm')
-  // A work queue allows no second consumer for the same messages, but keeps them for the new one.
   if (stream.config.retention === 'workqueue') {
-    const {deliver_subject: subject, deliver_group: group} = consumer.config
-    const mode = subject
-      ? ['--target', subject, ...(group ? ['--deliver-group', group] : [])]
-      : ['--pull']
-    const add = onConsumer(situation, 'add', ...mode, ...toFlags(consumer), '--defaults')
-    return [
-      advise(
-        `This creates the consumer again, with defaults for other settings. ${cost}`,
-        remove,
-        add,
-      ),
-    ]
+    const text = `This creates the consumer again, with defaults for other settings. ${cost}`
+    return [advise(text, ...recreateFromFlags(situation))]
   }
+  return [advise(`This creates the consumer again. ${cost}`, ...recreateFromCopy(situation))]
+}
 
-  // The copy has all settings, and makes an interest stream keep its messages.
-  const at = stream.config.name
-  const copy = `${consumer.name}_COPY`
-  const start = findLastDelivery(situation)
-  // The copy of a push consumer must not deliver to its clients.
-  const {deliver_subject: target} = consumer.config
-  const toTarget = (subject: string) => (target ? ['--target', subject] : [])
+/** A work queue allows no second consumer for the same messages, but keeps them for the new one. */
+function recreateFromFlags(situation: ConsumerSituation): string[][] {
+  const {consumer} = situation
+  const {deliver_subject: subject, deliver_group: group} = consumer.config
+  const mode = subject
+    ? ['--target', subject, ...(group ? ['--deliver-group', group] : [])]
+    : ['--pull']
   return [
-    advise(
-      `This creates the consumer again. ${cost}`,
-      adviceCommand(
-        'consumer',
-        'copy',
-        [at, consumer.name, copy],
-        '--deliver',
-        start,
-        ...toTarget(`_INBOX.${copy}`),
-      ),
-      remove,
-      adviceCommand('consumer', 'copy', [at, copy, consumer.name], ...toTarget(target)),
-      adviceCommand('consumer', 'rm', [at, copy]),
+    onConsumer(situation, 'rm'),
+    onConsumer(situation, 'add', ...mode, ...toFlags(consumer), '--defaults'),
+  ]
+}
+
+/**
+ * Copies the consumer with a new start, removes it, and gives the copy its name by copying it back.
+ * The temporary copy has all settings, and makes an interest stream keep its messages.
+ */
+function recreateFromCopy(situation: ConsumerSituation): string[][] {
+  const stream = situation.stream.config.name
+  const {name, config} = situation.consumer
+  const copy = `${name}_COPY`
+  const start = ['--deliver', findLastDelivery(situation)]
+  // The copy of a push consumer must not deliver to its clients.
+  const toTarget = (subject: string) => (config.deliver_subject ? ['--target', subject] : [])
+  return [
+    adviceCommand(
+      'consumer',
+      'copy',
+      [stream, name, copy],
+      ...start,
+      ...toTarget(`_INBOX.${copy}`),
     ),
+    onConsumer(situation, 'rm'),
+    adviceCommand('consumer', 'copy', [stream, copy, name], ...toTarget(config.deliver_subject)),
+    adviceCommand('consumer', 'rm', [stream, copy]),
   ]
 }
 
