@@ -244,23 +244,14 @@ export function checkReplicas(
   )
   const moving = namesWhere((stream) => isMoveProgressing(stream.cluster, serverClock(stream)))
 
-  const wrong = {
-    'without a leader': [...offline, ...namesWhere(({cluster}) => !cluster?.leader)],
-    'with too few replicas': namesWhere(
-      ({config, cluster}) => listFollowers(cluster).length + 1 < (config.num_replicas ?? 1),
-    ),
-    'with a replica that is behind': [...new Set([...behind, ...incomplete])],
-    'with a replica that is silent': namesWhere(
-      ({cluster}) => listDownReplicas(cluster, limits.silence).length > 0,
-    ),
-    'with a move that is stuck': stuck,
-  }
-
-  const failing = new Set(Object.values(wrong).flat())
-  const all = reached.length + offline.length
-  const [leaderless = 0, missing = 0, lagged = 0, silent = 0] = Object.values(wrong).map(
-    ({length}) => length,
+  const leaderless = [...offline, ...namesWhere(({cluster}) => !cluster?.leader)]
+  const tooFew = namesWhere(
+    ({config, cluster}) => listFollowers(cluster).length + 1 < (config.num_replicas ?? 1),
   )
+  const lagged = [...new Set([...behind, ...incomplete])]
+  const silent = namesWhere(({cluster}) => listDownReplicas(cluster, limits.silence).length > 0)
+  const failing = new Set([...leaderless, ...tooFew, ...lagged, ...silent, ...stuck])
+  const all = reached.length + offline.length
 
   const describe = (isMet: boolean, how: string, names: string[]) =>
     names.length > 0
@@ -269,27 +260,31 @@ export function checkReplicas(
 
   return {
     statuses: [
-      ...Object.entries(wrong).flatMap(([how, names]) => describe(false, how, names)),
+      ...describe(false, 'without a leader', leaderless),
+      ...describe(false, 'with too few replicas', tooFew),
+      ...describe(false, 'with a replica that is behind', lagged),
+      ...describe(false, 'with a replica that is silent', silent),
+      ...describe(false, 'with a move that is stuck', stuck),
       ...describe(true, 'moving', moving),
     ],
     measures: [
       {name: 'replicas_ok', value: all - failing.size, help: 'Streams with healthy replicas'},
-      {name: 'replicas_no_leader', value: leaderless, help: 'Streams without a leader'},
+      {name: 'replicas_no_leader', value: leaderless.length, help: 'Streams without a leader'},
       {
         name: 'replicas_missing_replicas',
-        value: missing,
+        value: tooFew.length,
         help: 'Streams with fewer replicas than configured',
       },
       {
         name: 'replicas_lagged',
-        value: lagged,
+        value: lagged.length,
         critical: limits.lag,
         help: 'Streams with a replica that lags',
       },
       // The threshold is a time, so it does not apply to this number of streams.
       {
         name: 'replicas_not_seen',
-        value: silent,
+        value: silent.length,
         help: 'Streams with a replica not seen for too long',
       },
       {name: 'replicas_fail', value: failing.size, help: 'Streams with unhealthy replicas'},

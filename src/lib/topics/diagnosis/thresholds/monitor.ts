@@ -200,26 +200,12 @@ function checkSources(
   const own = Array.isArray(sources) ? sources : []
   const copied = mirror ? [mirror] : own
   const followers = copied.map((source) => readFollower({...source, name: formatOrigin(source)}))
-  const {statuses: found, lagged, inactive} = checkFollowers('source', followers, {lag, silence})
-
-  // The lag of a source that has never connected is not 0, but unknown.
-  const unheard = followers.filter((one) => one.silence === Infinity).map(({name}) => name)
-  const statuses = found.filter(
-    ({level}) => level !== 'ok' || (unheard.length === 0 && !mirrorProblem),
+  const {statuses, lagged, inactive} = checkOrigins(
+    followers,
+    {lag, silence},
+    mirrorLag,
+    mirrorProblem,
   )
-  if (mirrorProblem) statuses.push(criticalUnless(false, `the mirror ${mirrorProblem}`))
-  if (lag && !silence && unheard.length > 0) {
-    statuses.push(
-      criticalUnless(
-        false,
-        `${counted(unheard.length, 'source')} never connected: ${formatNames(unheard)}`,
-      ),
-    )
-  }
-  const current = statuses.find(({level}) => level === 'ok')
-  if (current && lag && lagged === 0 && mirrorLag === undefined && !followsGoClient()) {
-    current.text += " by the server's figure, which omits messages in transit"
-  }
   const isWatched = Boolean(lag || silence)
   // The Go client always reports the number.
   const countsSources = least || most || followsGoClient()
@@ -257,6 +243,35 @@ function checkSources(
         : []),
     ],
   }
+}
+
+/** Compares the mirror or the sources of a stream with the limits for lag and silence. */
+function checkOrigins(
+  followers: Follower[],
+  limits: {lag?: Integer; silence?: number},
+  mirrorLag: Integer | undefined,
+  mirrorProblem: string | undefined,
+) {
+  const {statuses: compared, lagged, inactive} = checkFollowers('source', followers, limits)
+
+  // The lag of a source that has never connected is not 0, but unknown.
+  const unheard = followers.filter(({silence}) => silence === Infinity).map(({name}) => name)
+  const canReportOk = unheard.length === 0 && !mirrorProblem
+  const statuses = compared.filter(({level}) => level !== 'ok' || canReportOk)
+
+  // Without lagging sources, the first OK status is the one about the lag.
+  const lagStatus = limits.lag && lagged === 0 && statuses.find(({level}) => level === 'ok')
+  if (lagStatus && mirrorLag === undefined && !followsGoClient()) {
+    lagStatus.text += " by the server's figure, which omits messages in transit"
+  }
+
+  if (mirrorProblem) statuses.push(criticalUnless(false, `the mirror ${mirrorProblem}`))
+  // A limit for silence has reported these sources already.
+  if (limits.lag && !limits.silence && unheard.length > 0) {
+    const text = `${counted(unheard.length, 'source')} never connected: ${formatNames(unheard)}`
+    statuses.push(criticalUnless(false, text))
+  }
+  return {statuses, lagged, inactive}
 }
 
 /** The lag of a mirror, and the time since it last reached its origin: -1 for never. */
