@@ -149,8 +149,7 @@ export function silentServers(system: System): ObjectProblem[] {
   )
   const silent: ObjectProblem[] = []
   for (const {server, problem} of distinct) {
-    let object = server
-    if (object === undefined) object = candidates.shift() ?? UNKNOWN_SERVER
+    const object = server ?? candidates.shift() ?? UNKNOWN_SERVER
     // A server that hangs keeps its connections.
     const links = routed.filter((name) => name === object).length
     const remark = links > 0 ? `, though it is connected to ${counted(links, 'server')}` : ''
