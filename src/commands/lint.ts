@@ -4,13 +4,13 @@ import {selectConnectionFlags} from '#core/connection/same-connection.ts'
 import {Args, durationFlag, examples, Flags, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {shortList} from '#core/output/human.ts'
 import type {LintCheckName} from '#topics/diagnosis/lint/catalog.ts'
-import {lint, RULE_NAMES, renderLintReport} from '#topics/diagnosis/lint/lint-report.ts'
+import {CHECK_NAMES, lint, renderLintReport} from '#topics/diagnosis/lint/lint-report.ts'
 
 const MONTH_MS = 30 * 86_400_000
 
 const ruleNames = Flags.custom<LintCheckName>({
   helpValue: 'RULE',
-  options: RULE_NAMES,
+  options: CHECK_NAMES,
   multiple: true,
   multipleNonGreedy: true,
 })
@@ -50,7 +50,7 @@ export default class Lint extends NatsCommand {
   /** The worst findings come first. `object` is `STREAM`, `STREAM > CONSUMER` or a server. */
   async run() {
     const {args, flags} = await this.parse(Lint)
-    const {check = RULE_NAMES, skip = [], idle = MONTH_MS} = flags
+    const {check = CHECK_NAMES, skip = [], idle = MONTH_MS} = flags
     const checks = check.filter((name) => !skip.includes(name))
 
     const options = {stream: args.stream, checks, idle, flags: selectConnectionFlags(flags)}

@@ -7,7 +7,7 @@ import {startServer} from '#support/servers/server.ts'
 import {ACCOUNTS} from '#support/servers/system.ts'
 import {CHECKS, type Diagnosis} from '#topics/diagnosis/doctor/doctor.ts'
 import {LINT_CHECKS} from '#topics/diagnosis/lint/catalog.ts'
-import {type LintReport, RULE_NAMES} from '#topics/diagnosis/lint/lint-report.ts'
+import {CHECK_NAMES, type LintReport} from '#topics/diagnosis/lint/lint-report.ts'
 import {CASES, type Case, type Lab} from './advice-cases.ts'
 
 // Each way that a finding names is followed on a real server, and must end the finding.
@@ -24,7 +24,7 @@ test('each rule has advice that a test follows, or says what to do outside', () 
     (name in LINT_CHECKS && !LINT_CHECKS[name as keyof typeof LINT_CHECKS].isAboutState)
   const hasAction = (name: string) =>
     name in LINT_CHECKS && LINT_CHECKS[name as keyof typeof LINT_CHECKS].generalAdvice
-  const rest = RULE_NAMES.filter(
+  const rest = CHECK_NAMES.filter(
     (name) => !isConfiguration(name) && !hasAction(name) && !CASES.some(({rule}) => rule === name),
   )
   expect(rest).toEqual(OUTSIDE)

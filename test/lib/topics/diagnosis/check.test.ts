@@ -10,19 +10,19 @@ import {renderNagios, renderNagiosSummary} from '#topics/diagnosis/check/render.
 import {type CheckResult, type CheckTarget, findWorstLevel} from '#topics/diagnosis/check/run.ts'
 import {
   checkServer,
-  type Demands,
   meta,
+  type Requirements,
   type ServerLimits,
 } from '#topics/diagnosis/check/servers.ts'
 import {readVariables} from '#topics/diagnosis/server-facts.ts'
 import {
   type CheckStatus,
   type CheckVerdict,
+  judgeDuration,
   type Level,
   type Measure,
+  measureInSeconds,
   readLimits,
-  seconds,
-  timed,
 } from '#topics/diagnosis/thresholds/status.ts'
 
 const HALF = {defaults: {warn: 500, critical: 1000}, isLow: false}
@@ -52,11 +52,14 @@ test.each([
   [5001, 'warning', 'left, less than 10.00s'],
   [5000, 'critical', 'left, less than 5.00s'],
 ])('%i ms left, with a warning at 10s and an alert at 5s', (left, level, text) =>
-  expect(timed('left', left, {warn: 10_000, critical: 5000, isLow: true})).toEqual({level, text}),
+  expect(judgeDuration('left', left, {warn: 10_000, critical: 5000, isLow: true})).toEqual({
+    level,
+    text,
+  }),
 )
 
 test('durations are measured in seconds, to the nanosecond', () =>
-  expect(seconds('rtt', 0.1 + 0.2, {warn: 500}, 'Time')).toEqual({
+  expect(measureInSeconds('rtt', 0.1 + 0.2, {warn: 500}, 'Time')).toEqual({
     name: 'rtt',
     value: 0.0003,
     unit: 's',
@@ -223,7 +226,7 @@ const answer = (changes: object = {}) =>
   ) as ServerResponse
 const facts = (changes?: object) => readVariables(answer(changes))
 
-const found = (limits: Partial<ServerLimits>, demands: Demands = {}, changes?: object) =>
+const found = (limits: Partial<ServerLimits>, demands: Requirements = {}, changes?: object) =>
   checkServer(facts(changes), {...NONE, ...limits}, demands).statuses.map(
     ({level, text}) => `${level}: ${text}`,
   )
@@ -349,7 +352,7 @@ const look = (domain?: string) => {
   const settings = domain ? {'js-domain': {value: domain}} : {}
   const target = {settings, timeout: 1000, servers: async () => servers}
   const options = {expect: 1, 'lag-critical': 1, 'seen-critical': 1, json: undefined}
-  return meta.prepare(options).look(target as unknown as CheckTarget)
+  return meta.prepare(options).run(target as unknown as CheckTarget)
 }
 
 test('explains several meta leaders, and --js-domain selects one', async () => {

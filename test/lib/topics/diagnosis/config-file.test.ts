@@ -37,7 +37,7 @@ test('reads the name, kind, properties and context of checks', async () => {
       - {name: all, kind: jetstream}
   `)
 
-  expect(checks.map(({name, check, ready}) => [name, check.suite, ready.item])).toEqual([
+  expect(checks.map(({name, check, prepared}) => [name, check.suite, prepared.item])).toEqual([
     ['orders', 'stream', 'ORDERS'],
     ['js', 'jetstream', 'JetStream'],
     ['all', 'jetstream', 'JetStream'],

@@ -5,9 +5,9 @@ import {describeSpace, isNear, type ServerFacts} from '../server-facts.ts'
 import {
   busyServers,
   checkEachServer,
+  describeOffline,
   expiringCertificates,
   nearStorageLimits,
-  offline,
   slowConsumers,
 } from '../system/rules.ts'
 import {formatStreamTitle} from '../system/system.ts'
@@ -251,7 +251,7 @@ const meta = [
         [...meta.values()].flatMap(({peers}) =>
           peers
             .filter(({isOnline}) => !isOnline)
-            .map((peer) => ({object: peer.name, evidence: offline(peer)})),
+            .map((peer) => ({object: peer.name, evidence: describeOffline(peer)})),
         ),
     },
   ),

@@ -194,7 +194,7 @@ export function createCheckCommand<F extends Interfaces.FlagInput>(check: Monito
       const {format = 'nagios', outfile, namespace, wait} = flags
       const task = {
         check,
-        ready: check.prepare(flags as unknown as Interfaces.InferredFlags<F>),
+        prepared: check.prepare(flags as unknown as Interfaces.InferredFlags<F>),
         settings: await this.settings(),
       }
 

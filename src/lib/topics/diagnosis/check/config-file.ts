@@ -121,8 +121,8 @@ async function readProperties(
   }
 
   if (!isComplete) return undefined
-  const ready = await catchFieldErrors(document, properties, at, () => check.prepare(options))
-  return ready && {ready, zeros}
+  const prepared = await catchFieldErrors(document, properties, at, () => check.prepare(options))
+  return prepared && {prepared, zeros}
 }
 
 const KINDS = {

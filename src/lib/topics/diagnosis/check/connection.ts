@@ -11,8 +11,15 @@ import {type Reply, Requester} from '#core/message/requester.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {dateTime, duration} from '#core/output/human.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
-import {alertFlags, criticalUnless, readLimits, seconds, time, timed} from '../thresholds/status.ts'
-import {defineCheck, ready} from './run.ts'
+import {
+  alertFlags,
+  criticalUnless,
+  durationLimit,
+  judgeDuration,
+  measureInSeconds,
+  readLimits,
+} from '../thresholds/status.ts'
+import {defineCheck, prepared} from './run.ts'
 
 const DEFAULTS = {defaults: {warn: 500, critical: 1000}, isLow: false}
 
@@ -20,9 +27,9 @@ export const connection = defineCheck({
   suite: 'connections',
   flags: withDefaultsInHelp(
     {
-      ...alertFlags('connect', time, 'when connecting takes this long'),
-      ...alertFlags('rtt', time, 'when the server takes this long to answer a ping'),
-      ...alertFlags('req', time, 'when a request and its reply take this long'),
+      ...alertFlags('connect', durationLimit, 'when connecting takes this long'),
+      ...alertFlags('rtt', durationLimit, 'when the server takes this long to answer a ping'),
+      ...alertFlags('req', durationLimit, 'when a request and its reply take this long'),
     },
     {
       'connect-warn': '500ms',
@@ -37,7 +44,7 @@ export const connection = defineCheck({
     const connectLimits = readLimits(options, 'connect-warn', 'connect-critical', DEFAULTS)
     const rttLimits = readLimits(options, 'rtt-warn', 'rtt-critical', DEFAULTS)
     const requestLimits = readLimits(options, 'req-warn', 'req-critical', DEFAULTS)
-    return ready('Connection', async (target) => {
+    return prepared('Connection', async (target) => {
       const started = performance.now()
       const nc = await target.connect()
       const connect = performance.now() - started
@@ -46,14 +53,23 @@ export const connection = defineCheck({
 
       return {
         statuses: [
-          timed(`connected to ${nc.getServer()} in ${duration(connect)}`, connect, connectLimits),
-          timed(`rtt time ${duration(ping)}`, ping, rttLimits),
-          timed(`round trip took ${duration(request)}`, request, requestLimits),
+          judgeDuration(
+            `connected to ${nc.getServer()} in ${duration(connect)}`,
+            connect,
+            connectLimits,
+          ),
+          judgeDuration(`rtt time ${duration(ping)}`, ping, rttLimits),
+          judgeDuration(`round trip took ${duration(request)}`, request, requestLimits),
         ],
         measures: [
-          seconds('connect_time', connect, connectLimits, 'Time taken to connect to NATS'),
-          seconds('rtt', ping, rttLimits, 'Time that the server took to answer a ping'),
-          seconds('request_time', request, requestLimits, 'Time taken for a request and its reply'),
+          measureInSeconds('connect_time', connect, connectLimits, 'Time taken to connect to NATS'),
+          measureInSeconds('rtt', ping, rttLimits, 'Time that the server took to answer a ping'),
+          measureInSeconds(
+            'request_time',
+            request,
+            requestLimits,
+            'Time taken for a request and its reply',
+          ),
         ],
       }
     })
@@ -110,7 +126,7 @@ export const request = defineCheck({
     'match-headers': headerFlag(
       'Critical unless a header of the reply matches this regular expression (repeatable)',
     ),
-    ...alertFlags('response', time, 'when the reply takes this long'),
+    ...alertFlags('response', durationLimit, 'when the reply takes this long'),
   },
   prepare(options) {
     const {subject, payload = '', 'match-payload': wanted} = options
@@ -126,7 +142,7 @@ export const request = defineCheck({
     )
     const responseLimits = readLimits(options, 'response-warn', 'response-critical')
 
-    return ready(subject, async (target) => {
+    return prepared(subject, async (target) => {
       if (target.settings.readOnly) {
         throw new UsageError('not checked: requests are not sent in read-only mode')
       }
@@ -153,9 +169,9 @@ export const request = defineCheck({
       return {
         statuses: [
           ...(statuses.length > 0 ? statuses : [criticalUnless(true, 'Valid response')]),
-          timed(`reply took ${duration(rtt)}`, rtt, responseLimits),
+          judgeDuration(`reply took ${duration(rtt)}`, rtt, responseLimits),
         ],
-        measures: [seconds('time', rtt, responseLimits, 'Time until the reply came')],
+        measures: [measureInSeconds('time', rtt, responseLimits, 'Time until the reply came')],
       }
     })
   },
@@ -175,7 +191,7 @@ export const credential = defineCheck({
       helpValue: 'LOCATION',
       summary: 'Credentials file, or env://, op://, nsc://',
     }),
-    ...alertFlags('validity', time, 'when it expires within this time'),
+    ...alertFlags('validity', durationLimit, 'when it expires within this time'),
     'require-expiry': Flags.boolean({
       allowNo: true,
       default: true,
@@ -185,7 +201,7 @@ export const credential = defineCheck({
   prepare(options) {
     const {credential: value} = options
     const validityLimits = readLimits(options, 'validity-warn', 'validity-critical', {isLow: true})
-    return ready('Credential', async () => {
+    return prepared('Credential', async () => {
       const setting = {value, source: {from: 'flag' as const, name: '--credential'}}
       let expires: number | undefined
       try {
@@ -207,8 +223,12 @@ export const credential = defineCheck({
           ? `expires in ${duration(left)}, at ${dateTime(new Date(expires * 1000))}`
           : `expired at ${dateTime(new Date(expires * 1000))}`
       return {
-        statuses: [left > 0 ? timed(text, left, validityLimits) : criticalUnless(false, text)],
-        measures: [seconds('expiry', left, validityLimits, 'Time until the credential expires')],
+        statuses: [
+          left > 0 ? judgeDuration(text, left, validityLimits) : criticalUnless(false, text),
+        ],
+        measures: [
+          measureInSeconds('expiry', left, validityLimits, 'Time until the credential expires'),
+        ],
       }
     })
   },

@@ -16,7 +16,7 @@ import {
   criticalUnless,
   readLimits,
 } from '../thresholds/status.ts'
-import {defineCheck, ready} from './run.ts'
+import {defineCheck, prepared} from './run.ts'
 
 export const deadLetters = defineCheck({
   suite: 'dead_letters',
@@ -32,7 +32,7 @@ export const deadLetters = defineCheck({
     const letterLimits = readLimits(options, 'letters-warn', 'letters-critical')
     const item = [stream, consumer].filter(Boolean).join('_') || 'Dead Letters'
 
-    return ready(item, async (target) => {
+    return prepared(item, async (target) => {
       const api = await target.jetstream()
       const stores = await readSettled(
         () => deadLetterStreams(api),

@@ -36,11 +36,11 @@ import {
   criticalUnless,
   formatNames,
   isOver,
-  merged,
+  mergeVerdicts,
   percentLimit,
   readLimits,
 } from '../thresholds/status.ts'
-import {defineCheck, ready} from './run.ts'
+import {defineCheck, prepared} from './run.ts'
 
 const DEFAULT_SPACE_LIMITS = {defaults: {warn: 75, critical: 90}, isLow: false}
 
@@ -93,7 +93,7 @@ export const jetstream = defineCheck({
       consumers: options['consumers-warn'] || options['consumers-critical'],
     }
 
-    return ready('JetStream', async (target) => {
+    return prepared('JetStream', async (target) => {
       const api = await target.jetstream()
       const info = await accountInfo(api)
       const needsStreams = options.replicas || limits.consumers.warn || limits.consumers.critical
@@ -101,7 +101,7 @@ export const jetstream = defineCheck({
       // The check of replicas reports streams that cannot be reached.
       const list = options.replicas ? listReachableStreams : listStreams
       const listing = needsStreams ? await readSettled(() => list(api), hasUnsettled) : undefined
-      return merged([
+      return mergeVerdicts([
         checkUsage(info, listing?.items.filter(isOnline), limits, given),
         ...(options.replicas ? [checkReplicas(listing!, {lag, silence})] : []),
       ])
@@ -141,7 +141,7 @@ export function checkUsage(
     const isUnlimited = !quota && (name !== 'consumers' || streams?.length)
     return given[name] && isUnlimited ? {...verdict, statuses: [notCheckedStatus]} : verdict
   }
-  return merged([
+  return mergeVerdicts([
     check('memory', fullestTier(usages, 'memory'), bytes),
     check('storage', fullestTier(usages, 'storage'), bytes),
     check('streams', fullestTier(usages, 'streams'), formatNumber),

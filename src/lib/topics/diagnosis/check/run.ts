@@ -1,6 +1,6 @@
-// Runs the checks of `server check`. A `MonitoringCheck` turns its flags into a `Ready`, without
-// connecting. A `Task` adds the connection settings. When it runs, the check sends its own requests
-// through a `CheckTarget`, which opens connections on demand.
+// Runs the checks of `server check`. A `MonitoringCheck` turns its flags into a `PreparedCheck`,
+// without connecting. A `Task` adds the connection settings. When it runs, the check sends its own
+// requests through a `CheckTarget`, which opens connections on demand.
 
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Interfaces} from '@oclif/core'
@@ -50,7 +50,7 @@ const SLACK_MS = 250
  */
 async function runCheck(
   {suite}: MonitoringCheck,
-  {item, look}: Ready,
+  {item, run}: PreparedCheck,
   target: CheckTarget,
 ): Promise<CheckResult> {
   const started = performance.now()
@@ -59,7 +59,7 @@ async function runCheck(
     const timeOut = () =>
       resolve(failed('critical', `no result within ${formatWaitedTime(timeout, started)}`))
     const cancel = setDeadline(timeout + SLACK_MS, timeOut)
-    look(target)
+    run(target)
       .then((verdict) => resolve({...verdict, isReached: true}))
       .catch((error) => resolve(toFailedOutcome(error, target)))
       .finally(cancel)
@@ -88,13 +88,13 @@ function toFailedOutcome(error: unknown, {trace}: CheckTarget): Outcome {
 }
 
 /** A check whose options have been read. */
-export type Ready = {
+export type PreparedCheck = {
   /** The name of the checked object, `ORDERS`. */
   item: string
   /** @throws CliError when the object cannot be checked */
-  look(target: CheckTarget): Promise<CheckVerdict>
+  run(target: CheckTarget): Promise<CheckVerdict>
 }
-export const ready = (item: string, look: Ready['look']): Ready => ({item, look})
+export const prepared = (item: string, run: PreparedCheck['run']): PreparedCheck => ({item, run})
 
 /** What one subcommand of `server check` looks for. */
 export type MonitoringCheck<F extends Interfaces.FlagInput = Interfaces.FlagInput> = {
@@ -102,7 +102,7 @@ export type MonitoringCheck<F extends Interfaces.FlagInput = Interfaces.FlagInpu
   suite: string
   flags: F
   /** @throws UsageError for invalid options, before anything connects */
-  prepare(options: Interfaces.InferredFlags<F>): Ready
+  prepare(options: Interfaces.InferredFlags<F>): PreparedCheck
 }
 
 /** Infers the types of the options from the flags. */
@@ -111,16 +111,21 @@ export const defineCheck = <F extends Interfaces.FlagInput>(
 ): MonitoringCheck<F> => check
 
 /** A check to run, with the settings of its connection. Checks in a configuration have names. */
-export type Task = {name?: string; check: MonitoringCheck; ready: Ready; settings: Settings}
+export type Task = {
+  name?: string
+  check: MonitoringCheck
+  prepared: PreparedCheck
+  settings: Settings
+}
 
 /** A check that has no result after this time (ms) lets the next one start. */
 const TURN_MS = 50
 
 /** The result of a check that is still running or waiting. */
-export const toUnfinished = ({name, check, ready}: Task, duration: number): CheckResult => ({
+export const toUnfinished = ({name, check, prepared}: Task, duration: number): CheckResult => ({
   name,
   suite: check.suite,
-  item: ready.item,
+  item: prepared.item,
   ...failed('critical', 'no result within the timeout of the scrape'),
   duration,
 })
@@ -143,14 +148,14 @@ export async function runAll(
     return target
   }
 
-  const run = async ([i, {name, check, ready, settings}]: [number, Task]) => {
-    results[i] = {name, ...(await runCheck(check, ready, ensureTarget(settings)))}
+  const runTask = async ([i, {name, check, prepared, settings}]: [number, Task]) => {
+    results[i] = {name, ...(await runCheck(check, prepared, ensureTarget(settings)))}
   }
 
   const started: Promise<void>[] = []
   try {
     await forEachConcurrently(tasks.entries(), CONCURRENCY.tasks, async (entry) => {
-      started.push(run(entry))
+      started.push(runTask(entry))
       await waitAtMost(TURN_MS, started.at(-1)!)
     })
     await Promise.all(started)

@@ -13,15 +13,15 @@ import {
   checkFollowers,
   compareWithLimits,
   criticalUnless,
+  durationLimit,
   expectCount,
+  judgeDuration,
+  measureInSeconds,
   percentLimit,
   readFollower,
   readLimits,
-  seconds,
-  time,
-  timed,
 } from '../thresholds/status.ts'
-import {defineCheck, ready} from './run.ts'
+import {defineCheck, prepared} from './run.ts'
 
 export const server = defineCheck({
   suite: 'server',
@@ -35,12 +35,16 @@ export const server = defineCheck({
     ...alertFlags('mem', (summary) => bytesFlag({summary}), 'when it uses this much memory'),
     ...alertFlags('conn', (summary) => countFlag({summary}), 'at this many connections'),
     ...alertFlags('subs', (summary) => countFlag({summary}), 'at this many subscriptions'),
-    ...alertFlags('uptime', time, 'when it was started within this time'),
+    ...alertFlags('uptime', durationLimit, 'when it was started within this time'),
     'auth-required': Flags.boolean({summary: 'Critical unless it requires authentication'}),
     'tls-required': Flags.boolean({summary: 'Critical unless it requires TLS'}),
     'js-required': Flags.boolean({summary: 'Critical unless JetStream is enabled'}),
-    'tls-cert-warn': time('Warn when a certificate of the server expires within this time'),
-    'tls-cert-crit': time('Critical when a certificate of the server expires within this time'),
+    'tls-cert-warn': durationLimit(
+      'Warn when a certificate of the server expires within this time',
+    ),
+    'tls-cert-crit': durationLimit(
+      'Critical when a certificate of the server expires within this time',
+    ),
   },
   prepare(options) {
     const {name} = options
@@ -53,7 +57,7 @@ export const server = defineCheck({
       certificates: readLimits(options, 'tls-cert-warn', 'tls-cert-crit', {isLow: true}),
     }
 
-    return ready(name, async (target) => {
+    return prepared(name, async (target) => {
       const question = {kind: 'VARZ' as const, select: {name}, expect: 1}
       const {answers} = await collectAnswers(await target.servers(), question)
       return checkServer(readVariables(answers[0]!), limits, options)
@@ -65,22 +69,33 @@ export type ServerLimits = {
   [what in 'cpu' | 'mem' | 'connections' | 'subscriptions' | 'uptime' | 'certificates']: CheckLimits
 }
 
-export type Demands = {'js-required'?: boolean; 'auth-required'?: boolean; 'tls-required'?: boolean}
+export type Requirements = {
+  'js-required'?: boolean
+  'auth-required'?: boolean
+  'tls-required'?: boolean
+}
 
 /** Compares a server with limits. Limits for times are in milliseconds. */
 export function checkServer(
   server: ServerFacts,
   limits: ServerLimits,
-  options: Demands,
+  options: Requirements,
 ): CheckVerdict {
   const {cpu, memory, subscriptions, uptime, authRequired, tlsRequired} = server
   const connections = server.connections.used
   return {
     statuses: [
-      ...demanded(options['js-required'], Boolean(server.jetstream), 'JetStream', 'enabled'),
-      ...demanded(options['auth-required'], authRequired, 'Authentication'),
-      ...demanded(options['tls-required'], tlsRequired, 'TLS'),
-      ...(hasLimit(limits.uptime) ? [timed(`up ${duration(uptime)}`, uptime, limits.uptime)] : []),
+      ...checkRequirement(
+        options['js-required'],
+        Boolean(server.jetstream),
+        'JetStream',
+        'enabled',
+      ),
+      ...checkRequirement(options['auth-required'], authRequired, 'Authentication'),
+      ...checkRequirement(options['tls-required'], tlsRequired, 'TLS'),
+      ...(hasLimit(limits.uptime)
+        ? [judgeDuration(`up ${duration(uptime)}`, uptime, limits.uptime)]
+        : []),
       ...compareWithLimits(cpu, limits.cpu, `CPU ${cpu}%`),
       ...compareWithLimits(memory, limits.mem, `memory ${bytes(memory)}`),
       ...compareWithLimits(connections, limits.connections, counted(connections, 'connection')),
@@ -92,7 +107,7 @@ export function checkServer(
       ...(hasLimit(limits.certificates) ? checkCertificates(server, limits.certificates) : []),
     ],
     measures: [
-      seconds('uptime', uptime, limits.uptime, 'Time since the server was started'),
+      measureInSeconds('uptime', uptime, limits.uptime, 'Time since the server was started'),
       {
         name: 'cpu',
         value: cpu,
@@ -114,7 +129,7 @@ export function checkServer(
 
 const hasLimit = ({warn, critical}: CheckLimits) => Boolean(warn || critical)
 
-const demanded = (
+const checkRequirement = (
   isWanted: boolean | undefined,
   isThere: boolean,
   what: string,
@@ -134,7 +149,7 @@ function checkCertificates(
   return certificates.map((certificate) => {
     const left = certificate.expires - time
     const text = describeCertificateExpiry(certificate, time)
-    return left > 0 ? timed(text, left, limits) : criticalUnless(false, text)
+    return left > 0 ? judgeDuration(text, left, limits) : criticalUnless(false, text)
   })
 }
 
@@ -153,7 +168,7 @@ export const meta = defineCheck({
   },
   prepare(options) {
     const {expect: expected, 'lag-critical': lag, 'seen-critical': silence} = options
-    return ready('JetStream Meta Cluster', async (target) => {
+    return prepared('JetStream Meta Cluster', async (target) => {
       const domain = target.settings['js-domain']?.value
       // Do not wait long for all members: the leader reports the state of those that do not answer.
       const maxSilence = target.timeout / 4

@@ -27,15 +27,15 @@ import {
   compareWithLimits,
   countLimit,
   criticalUnless,
-  merged,
+  durationLimit,
+  judgeDuration,
+  measureInSeconds,
+  mergeVerdicts,
   orientLimits,
   readLimits,
-  seconds,
-  time,
-  timed,
 } from '../thresholds/status.ts'
 import {measureMirrorLag} from './mirror-lag.ts'
-import {defineCheck, ready} from './run.ts'
+import {defineCheck, prepared} from './run.ts'
 
 export const stream = defineCheck({
   suite: 'stream',
@@ -46,7 +46,7 @@ export const stream = defineCheck({
   prepare(options) {
     const {stream: name} = options
     checkName('stream', name)
-    return ready(name, async (target) => {
+    return prepared(name, async (target) => {
       const api = await target.jetstream()
       const info = await withErrorPrefix(
         'could not load info',
@@ -59,7 +59,7 @@ export const stream = defineCheck({
         : undefined
       const lag = limit && origin ? await measureMirrorLag(api, info, origin, limit) : undefined
       const [problem] = mirrorProblems(info, origin)
-      return merged([
+      return mergeVerdicts([
         checkLeader(info, options['peer-seen-critical']),
         monitorStream(info, options, lag, problem?.evidence),
         judgeMoveProgress(info),
@@ -83,13 +83,13 @@ export const consumer = defineCheck({
     const {stream, consumer: name} = options
     checkName('stream', stream)
     checkName('consumer', name)
-    return ready(`${stream}_${name}`, async (target) => {
+    return prepared(`${stream}_${name}`, async (target) => {
       const api = await target.jetstream()
       const info = await withErrorPrefix(
         'could not load info',
         readSettled(() => consumerInfo(api, stream, name), isUnsettled),
       )
-      return merged([
+      return mergeVerdicts([
         checkLeader(info, options['peer-seen-critical']),
         monitorConsumer(info, options),
         judgeMoveProgress(info),
@@ -115,7 +115,7 @@ export const kv = defineCheck({
     if (key !== undefined) checkSubject(key, '--key', {patternHint: 'give one key'})
     const valueLimits = orientLimits(readLimits(options, 'values-warn', 'values-critical', {}))
 
-    return ready(name, async (target) => {
+    return prepared(name, async (target) => {
       const api = await target.jetstream()
       const info = await readSettled(() => bucketInfo(api, KV, name), isUnsettled)
       const leader = checkLeader(info)
@@ -162,7 +162,7 @@ export const message = defineCheck({
     {
       stream: Flags.string({required: true, helpValue: 'STREAM', summary: 'Stream of the message'}),
       subject: textFlag('SUBJECT', 'Check the last message on this subject'),
-      ...alertFlags('age', time, 'when the message is this old'),
+      ...alertFlags('age', durationLimit, 'when the message is this old'),
       content: textFlag('PATTERN', 'Critical unless the body matches this regular expression'),
       'body-timestamp': Flags.boolean({
         summary: 'Read the time of the message from its body, in seconds since 1970',
@@ -177,7 +177,7 @@ export const message = defineCheck({
     const pattern = readPattern('--content', content)
     const ageLimits = readLimits(options, 'age-warn', 'age-critical')
 
-    return ready('Stream Message', async (target) => {
+    return prepared('Stream Message', async (target) => {
       const api = await target.jetstream()
       const [now, {stored, notes}] = await allInOrder([
         readServerClock(api, stream),
@@ -204,7 +204,7 @@ export const message = defineCheck({
       const age = now - time
       const statuses: CheckStatus[] = [
         ...(ageLimits.warn || ageLimits.critical
-          ? [timed(`${duration(Math.max(0, age))} old`, age, ageLimits)]
+          ? [judgeDuration(`${duration(Math.max(0, age))} old`, age, ageLimits)]
           : []),
         ...(pattern && !pattern.test(body)
           ? [criticalUnless(false, `the body does not match ${pattern.source}`)]
@@ -217,7 +217,7 @@ export const message = defineCheck({
         statuses: isGood
           ? [criticalUnless(true, `Valid message on ${stream} > ${stored.subject}`), ...statuses]
           : statuses,
-        measures: [seconds('age', age, ageLimits, 'Age of the message'), size],
+        measures: [measureInSeconds('age', age, ageLimits, 'Age of the message'), size],
       }
     })
   },

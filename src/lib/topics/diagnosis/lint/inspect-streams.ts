@@ -34,7 +34,7 @@ import {fitToModel} from '#core/system-api/conform.ts'
 import {ABANDONED_UPLOAD_MS, findOrphanedChunks, type Orphan} from '#topics/object/contents.ts'
 import {hasUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {PROGRESS_CHECKS} from './catalog.ts'
-import {createLintSetup, type Facts, ORIGIN, type StreamFacts, type Twin} from './setup.ts'
+import {createLintSetup, type ExtraFacts, ORIGIN, type StreamFacts, type Twin} from './setup.ts'
 
 /** How much was checked, and what was not. */
 type Coverage = {
@@ -107,7 +107,7 @@ export async function inspectStreams(
   }
 
   const domain = readDomain(api.prefix) ?? getOwnDomain(api) ?? ''
-  const found: ({sample: Sample} & Partial<Facts>)[] = []
+  const found: ({sample: Sample} & Partial<ExtraFacts>)[] = []
   const limitListing = createListingLimiter()
   const limitTask = createLimiter(CONCURRENCY.tasks)
   await forEachConcurrently(streams, CONCURRENCY.requests, async (info) => {

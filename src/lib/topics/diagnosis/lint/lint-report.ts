@@ -45,7 +45,7 @@ import type {StreamFacts} from './setup.ts'
 
 const STREAM_AND_ACCOUNT_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
 const ALL_CHECKS = {...STREAM_AND_ACCOUNT_CHECKS, ...SERVER_CHECKS}
-export const RULE_NAMES = Object.keys(ALL_CHECKS) as LintCheckName[]
+export const CHECK_NAMES = Object.keys(ALL_CHECKS) as LintCheckName[]
 
 /** The result of `lint --json`. */
 export type LintReport = {

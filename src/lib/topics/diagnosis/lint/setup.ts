@@ -143,7 +143,7 @@ const alertsIn = ({statuses}: CheckVerdict): CausedProblem[] =>
   )
 
 /** Facts that the server does not report with the stream. */
-export type Facts = Pick<StreamFacts, 'twins' | 'starts' | 'orphans'> & {
+export type ExtraFacts = Pick<StreamFacts, 'twins' | 'starts' | 'orphans'> & {
   observation: StreamObservation
   /** Of a mirror. */
   origin: StreamInfo
@@ -152,7 +152,7 @@ export type Facts = Pick<StreamFacts, 'twins' | 'starts' | 'orphans'> & {
 export function createLintSetup(
   info: StreamInfo,
   consumers: ConsumerInfo[],
-  more: Partial<Facts> = {},
+  more: Partial<ExtraFacts> = {},
 ): StreamFacts {
   const {observation = {info, consumers}, origin, ...facts} = more
   const ofClients = consumers.filter(({config}) => !config.sourcing)

@@ -159,7 +159,10 @@ export function silentServers(system: System): ObjectProblem[] {
   const stopped = listMetaPeers(system)
     .filter(({isOnline, isStopped}) => isStopped || !isOnline)
     .filter(({name}) => !answered.has(name) && !silent.some(({object}) => object === name))
-  return [...silent, ...stopped.map((peer) => ({object: peer.name, evidence: offline(peer)}))]
+  return [
+    ...silent,
+    ...stopped.map((peer) => ({object: peer.name, evidence: describeOffline(peer)})),
+  ]
 }
 
 /** The IDs and the names of the servers that answered. */
@@ -278,7 +281,7 @@ export function withoutQuorum(object: string, group: RaftGroup): ObjectProblem[]
 }
 
 /** `offline, last seen 12s ago` */
-export const offline = ({silence}: Peer): string =>
+export const describeOffline = ({silence}: Peer): string =>
   silence > 0 && silence < Infinity ? `offline, last seen ${duration(silence)} ago` : 'offline'
 
 /** Describes the members of a group that are offline or behind. Only the leader knows them. */
@@ -287,7 +290,7 @@ function laggingPeers({leader, peers}: RaftGroup): {name: string; lag: string}[]
   return peers.flatMap((peer) => {
     const behind = `${counted(peer.lag, 'operation')} behind`
     if (peer.isOnline) return peer.lag < MAX_LAG ? [] : [{name: peer.name, lag: behind}]
-    return [{name: peer.name, lag: `${offline(peer)}${peer.lag > 0 ? `, ${behind}` : ''}`}]
+    return [{name: peer.name, lag: `${describeOffline(peer)}${peer.lag > 0 ? `, ${behind}` : ''}`}]
   })
 }
 

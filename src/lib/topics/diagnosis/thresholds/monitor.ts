@@ -20,15 +20,15 @@ import {
   compareWithLimits,
   countLimit,
   criticalUnless,
+  durationLimit,
   expectCount,
   type Follower,
   formatNames,
   type Measure,
-  merged,
+  measureInSeconds,
+  mergeVerdicts,
   orientLimits,
   readFollower,
-  seconds,
-  time,
 } from './status.ts'
 
 /** Prefix of thresholds in the metadata of a stream or consumer, as in the Go client. */
@@ -48,7 +48,7 @@ const atCountOrNone = (summary: string) => ({...COUNT, flag: countLimit(summary)
 const afterTime = (summary: string) => ({
   wanted: 'a duration',
   read: orNone(parseMilliseconds),
-  flag: time(summary),
+  flag: durationLimit(summary),
 })
 const SWITCH = {wanted: 'true or false', read: parseSwitch}
 
@@ -131,7 +131,7 @@ export function monitorStream(
   mirrorProblem?: string,
 ): CheckVerdict {
   const {thresholds, problems} = readThresholds(STREAM_THRESHOLDS, info.config, given)
-  return merged([
+  return mergeVerdicts([
     {statuses: problems, measures: []},
     checkContent(info, thresholds),
     checkPeers('stream', info, thresholds),
@@ -352,7 +352,7 @@ function measureAge(
 ) {
   if (!isTime(last)) return []
   const age = Math.max(0, serverClock(info) - Date.parse(last))
-  return [seconds(`last_${what}`, age, {critical}, `Time since the last ${what}`)]
+  return [measureInSeconds(`last_${what}`, age, {critical}, `Time since the last ${what}`)]
 }
 
 /**

@@ -36,7 +36,7 @@ export type Measure = Omit<CheckLimits, 'isLow'> & {
 export type CheckVerdict = {statuses: CheckStatus[]; measures: Measure[]}
 
 /** Joins the results of several checks. */
-export const merged = (verdicts: readonly CheckVerdict[]): CheckVerdict => ({
+export const mergeVerdicts = (verdicts: readonly CheckVerdict[]): CheckVerdict => ({
   statuses: verdicts.flatMap(({statuses}) => statuses),
   measures: verdicts.flatMap(({measures}) => measures),
 })
@@ -207,7 +207,7 @@ export const alertFlags = <Name extends string, F>(
   }
 
 /** A flag for the duration that raises an alert. */
-export const time = (summary: string) => durationFlag({summary})
+export const durationLimit = (summary: string) => durationFlag({summary})
 
 type Pair = Pick<CheckLimits, 'warn' | 'critical'>
 
@@ -251,7 +251,11 @@ export function orientLimits(limits: CheckLimits): CheckLimits {
 }
 
 /** The status of a duration in milliseconds: `connected in 1.20s, more than 500ms`. */
-export function timed(text: string, milliseconds: number, limits: CheckLimits): CheckStatus {
+export function judgeDuration(
+  text: string,
+  milliseconds: number,
+  limits: CheckLimits,
+): CheckStatus {
   const level = judge(milliseconds, limits) ?? 'ok'
   if (level === 'ok') return {level, text}
   const limit = Number(level === 'critical' ? limits.critical : limits.warn)
@@ -259,7 +263,7 @@ export function timed(text: string, milliseconds: number, limits: CheckLimits): 
 }
 
 /** Measures a duration, given in milliseconds, in seconds. */
-export function seconds(
+export function measureInSeconds(
   name: string,
   milliseconds: number,
   {warn, critical, isLow}: CheckLimits,

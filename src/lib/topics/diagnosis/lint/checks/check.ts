@@ -106,7 +106,7 @@ export const forConsumer =
   }
 
 /** The words of `consumer VERB STREAM CONSUMER FLAGS…`. */
-export const onConsumer = (
+export const consumerCommand = (
   {stream, consumer}: ConsumerSituation,
   verb: string,
   ...flags: string[]

@@ -22,11 +22,11 @@ import type {Consumer, StreamFacts} from '../setup.ts'
 import {
   adviseWithGuide,
   type ConsumerSituation,
+  consumerCommand,
   forConsumer,
   inEachConsumer,
   inState,
   type LintCheck,
-  onConsumer,
   showWaiting,
 } from './check.ts'
 
@@ -64,7 +64,7 @@ function repeatsFinishedWork({stream: {config, state}, consumer}: ConsumerSituat
 }
 
 /** Advice for a consumer that has reached max ack pending. */
-export function endLimit({stream: {config}, consumer}: ConsumerSituation) {
+export function adviseOnMaxAckPending({stream: {config}, consumer}: ConsumerSituation) {
   const allowed = config.consumer_limits.max_ack_pending
   return adviseOnLimit(config.name, consumer, allowed > 0 ? allowed : Infinity)
 }
@@ -81,13 +81,13 @@ export const DELIVERY_CHECKS = {
     advice: forConsumer((situation) => {
       const {consumer, has} = situation
       return [
-        endLimit(situation),
+        adviseOnMaxAckPending(situation),
         has('consumerReset') &&
           !isAcknowledging(consumer) &&
           !repeatsFinishedWork(situation) &&
           advise(
             'This redelivers the unacknowledged messages now. Some may be processed twice.',
-            onConsumer(situation, 'reset'),
+            consumerCommand(situation, 'reset'),
           ),
       ]
     }),
@@ -126,7 +126,7 @@ export const DELIVERY_CHECKS = {
     why: 'They deliver nothing until the pause ends.',
     isAboutState: true,
     find: inState('paused'),
-    command: forConsumer((situation) => onConsumer(situation, 'resume')),
+    command: forConsumer((situation) => consumerCommand(situation, 'resume')),
   },
 
   'max-deliver': {
@@ -198,7 +198,9 @@ export const DELIVERY_CHECKS = {
     advice: forConsumer((situation) => {
       const {config} = situation.consumer
       const isPullTooLarge = config.max_batch > config.max_ack_pending
-      return [isPullTooLarge ? advise(describeHigherLimit(config)) : endLimit(situation)]
+      return [
+        isPullTooLarge ? advise(describeHigherLimit(config)) : adviseOnMaxAckPending(situation),
+      ]
     }),
   },
 

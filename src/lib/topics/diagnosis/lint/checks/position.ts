@@ -8,14 +8,14 @@ import {type Consumer, listOwnFilters} from '../setup.ts'
 import {
   type AdviceList,
   type ConsumerSituation,
+  consumerCommand,
   forConsumer,
   inState,
   type LintCheck,
-  onConsumer,
   type Situation,
   showWaiting,
 } from './check.ts'
-import {endLimit} from './delivery.ts'
+import {adviseOnMaxAckPending} from './delivery.ts'
 import {keepLonger} from './storage.ts'
 
 const RAISE_PULL_LIMITS = advise(
@@ -31,7 +31,7 @@ const canRewind = ({consumer, has}: ConsumerSituation) =>
   has('consumerReset') && consumer.config.deliver_policy === 'all'
 
 const rewind = (situation: ConsumerSituation, ...flags: string[]) =>
-  onConsumer(situation, 'reset', '--from', findLastDelivery(situation), ...flags)
+  consumerCommand(situation, 'reset', '--from', findLastDelivery(situation), ...flags)
 
 /** Returns the flags that create a consumer with the same filters, ack wait and limits. */
 function toFlags({config}: Consumer): string[] {
@@ -69,8 +69,8 @@ function recreateFromFlags(situation: ConsumerSituation): string[][] {
     ? ['--target', subject, ...(group ? ['--deliver-group', group] : [])]
     : ['--pull']
   return [
-    onConsumer(situation, 'rm'),
-    onConsumer(situation, 'add', ...mode, ...toFlags(consumer), '--defaults'),
+    consumerCommand(situation, 'rm'),
+    consumerCommand(situation, 'add', ...mode, ...toFlags(consumer), '--defaults'),
   ]
 }
 
@@ -93,7 +93,7 @@ function recreateFromCopy(situation: ConsumerSituation): string[][] {
       ...start,
       ...toTarget(`_INBOX.${copy}`),
     ),
-    onConsumer(situation, 'rm'),
+    consumerCommand(situation, 'rm'),
     adviceCommand('consumer', 'copy', [stream, copy, name], ...toTarget(config.deliver_subject)),
     adviceCommand('consumer', 'rm', [stream, copy]),
   ]
@@ -107,7 +107,9 @@ function adviseOnClients(situation: ConsumerSituation): AdviceList {
   const isIdle = consumer.num_waiting === 0 && consumer.num_ack_pending === 0
   return [
     isIdle && maxOfList([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
-    isBlocked ? endLimit(situation) : advise('start more clients, or make them faster'),
+    isBlocked
+      ? adviseOnMaxAckPending(situation)
+      : advise('start more clients, or make them faster'),
   ]
 }
 

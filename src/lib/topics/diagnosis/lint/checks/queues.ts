@@ -10,9 +10,9 @@ import {
   type AdviceList,
   adviseWithGuide,
   type ConsumerSituation,
+  consumerCommand,
   inState,
   type LintCheck,
-  onConsumer,
   type Situation,
 } from './check.ts'
 import {isSingle} from './replication.ts'
@@ -30,10 +30,10 @@ function resetTo(situation: ConsumerSituation, sequence: Integer): string[] | un
   const {deliver_policy: policy, opt_start_seq: start} = situation.consumer.config
   const isAllowed = policy === 'all' || (policy === 'by_start_sequence' && sequence >= start)
   if (!isAllowed || !situation.has('consumerReset')) return undefined
-  return onConsumer(situation, 'reset', '--sequence', String(sequence))
+  return consumerCommand(situation, 'reset', '--sequence', String(sequence))
 }
 
-function endUnmatched({stream: {config}, consumers, subjects}: Situation): AdviceList {
+function adviseOnUnmatched({stream: {config}, consumers, subjects}: Situation): AdviceList {
   const filters = consumers.flatMap(listOwnFilters)
   const unmatched = subjects.filter((name) => !filters.some((filter) => covers(filter, name)))
   // As the value of a flag, such a subject would stand for others.
@@ -59,7 +59,7 @@ function endUnmatched({stream: {config}, consumers, subjects}: Situation): Advic
   ]
 }
 
-function endExhausted(situation: Situation): AdviceList {
+function adviseOnExhausted(situation: Situation): AdviceList {
   const {stream, consumers, problem} = situation
   const consumer = consumers.find(({name}) => name === problem.consumer)
   // Acknowledged messages have left the queue, so they are not delivered again.
@@ -99,8 +99,8 @@ export const QUEUE_CHECKS = {
         return [advise('Then start clients for the new consumer.', add)]
       }
       return [
-        ...(problem.causes?.includes('unmatched') ? endUnmatched(situation) : []),
-        ...(problem.causes?.includes('exhausted') ? endExhausted(situation) : []),
+        ...(problem.causes?.includes('unmatched') ? adviseOnUnmatched(situation) : []),
+        ...(problem.causes?.includes('exhausted') ? adviseOnExhausted(situation) : []),
       ]
     },
   },
