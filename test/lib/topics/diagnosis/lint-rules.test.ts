@@ -755,3 +755,12 @@ test('suggested commands have the connection flags without secrets', () => {
     '--context prod --server nats://app:***@n1:4222,nats://n2 --password *** --token *** --creds /home/me/app.creds --nkey *** --tlsfirst --js-domain hub',
   )
 })
+
+test('a single server is not advised to keep five replicas, if the account has only that tier', () => {
+  const setup = toSetup({config: {num_replicas: 5}, cluster: SINGLE})
+  const [problem] = findProblems(setup, ['single-server'], IDLE)
+  expect(completeAdvice(problem!, setup, '2.15.0', [], {tiers: {R5: {}}})).toEqual({
+    command: 'nats stream info S',
+    ways: [{text: expect.stringContaining('ask its operator')}],
+  })
+})

@@ -31,8 +31,8 @@ function fitSize(wanted: number, {account, stream: {config, state}}: Situation) 
 /** Adapts the value of a flag to the account. Returns undefined if it allows none that helps. */
 function fitValue(flag: string | undefined, value: string, situation: Situation) {
   if (flag === '--replicas') {
-    // Without a tier for the advised number, take 5: it is the only other odd number above 1.
-    const counts = [Number(value), 5]
+    // Advice for several replicas can do with 5, the other odd number. Advice for one cannot.
+    const counts = value === '1' ? [1] : [Number(value), 5]
     return counts.find((count) => !lacksTier(situation.account, {num_replicas: count}))?.toString()
   }
   if (flag !== '--max-bytes') return value
