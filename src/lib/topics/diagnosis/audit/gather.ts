@@ -215,7 +215,7 @@ class ServerCollector {
     if (!isSupported) notes.add(`${server.name}, version ${server.ver}, does not support ${kind}`)
   }
 
-  /** Records the artifact as missing or, if this fault is the last, the whole server as `silent`. */
+  /** Records the artifact as missing or, on giving up, the whole server as `silent`. */
   private recordFault(fault: AnswerFault, artifact: string): void {
     const isUnanswered = fault.problem === NO_ANSWER || mayBeTooLarge(fault)
     this.unansweredInARow = isUnanswered ? this.unansweredInARow + 1 : 0
