@@ -35,13 +35,13 @@ import {
 } from '#topics/diagnosis/doctor/unchecked.ts'
 import type {System} from '#topics/diagnosis/system/system.ts'
 
-const NAMES = Object.keys(CHECKS) as DoctorCheckName[]
+const CHECK_NAMES = Object.keys(CHECKS) as DoctorCheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000
 const EXIT_CODES = {warning: 1, critical: 2}
 
-const checkNames = Flags.custom<DoctorCheckName>({
+const checkNamesFlag = Flags.custom<DoctorCheckName>({
   helpValue: 'NAME',
-  options: NAMES,
+  options: CHECK_NAMES,
   multiple: true,
   multipleNonGreedy: true,
 })
@@ -62,10 +62,10 @@ export default class ServerDoctor extends NatsCommand {
   static override contradictions = [{check: ['skip' as const]}]
   static override exitCodes = {0: 'no problems', 1: 'warnings', 2: 'critical problems'}
   static override flags = {
-    check: checkNames({
+    check: checkNamesFlag({
       summary: 'Run only this check, and always check that all servers answer (repeatable)',
     }),
-    skip: checkNames({summary: 'Skip this check (repeatable)'}),
+    skip: checkNamesFlag({summary: 'Skip this check (repeatable)'}),
     'usage-warn': numberFlag(
       'PERCENT',
       'a percentage; give a number from 0 to 100',
@@ -90,57 +90,63 @@ export default class ServerDoctor extends NatsCommand {
   async run() {
     const {flags} = await this.parse(ServerDoctor)
     const {
-      check = NAMES,
+      check = CHECK_NAMES,
       skip = [],
       'usage-warn': usage,
       'expire-warn': expiry = TWO_WEEKS_MS,
     } = flags
     // The servers in an archive were not all asked at the same time.
-    const left = flags.archive ? [...skip, 'clocks'] : skip
+    const skipped = flags.archive ? [...skip, 'clocks'] : skip
     if (flags.archive && flags.check?.includes('clocks')) {
       throw new UsageError(
         '--check clocks cannot be used with an archive, which does not record clock skew',
       )
     }
-    const checks = NAMES.filter(
-      (name) => (name === 'servers' || check.includes(name)) && !left.includes(name),
+    const checks = CHECK_NAMES.filter(
+      (name) => (name === 'servers' || check.includes(name)) && !skipped.includes(name),
     )
 
     const isConnected = flags.archive === undefined && flags.monitor === undefined
-    const others = isConnected ? await this.findOtherContexts() : {}
+    const otherContexts = isConnected ? await this.findOtherContexts() : {}
     const servers: Servers =
-      others.system === undefined
+      otherContexts.system === undefined
         ? await this.servers(flags)
-        : await this.connectServers(others.system)
+        : await this.connectServers(otherContexts.system)
 
-    const read = async (asked: Servers) => {
-      const system = await readWholeSystem(asked)
+    // `source` is `servers`, or with --monitor a wrapper that collects their faults.
+    const readSystem = async (source: Servers) => {
+      const system = await readWholeSystem(source)
       if (checks.includes('leafnodes')) await addLeafConnections(system, servers)
       if (!flags.archive) await addSecondSample(system, servers, checks)
       return system
     }
     const {system, unchecked} = flags.monitor
-      ? await readMonitoredSystem(servers, read)
-      : {system: await read(servers), unchecked: []}
+      ? await readMonitoredSystem(servers, readSystem)
+      : {system: await readSystem(servers), unchecked: []}
+    // These remove from `system` what cannot be judged, and return descriptions of it.
     const omitted = omitTooLarge(system)
     if (servers.metadata) omitted.push(...omitUngathered(system, servers.metadata.left_out, checks))
     if (isConnected && checks.includes('offline')) {
-      system.own = await this.readAccount(system, others)
+      system.own = await this.readAccount(system, otherContexts)
     }
 
     // A check that is asked for by name counts, even if it is only advice otherwise.
     const countsAdvice = flags.check !== undefined
-    const found = diagnose(system, checks, {usage: usage / 100, expiry}, {countsAdvice})
-    const complete = addUnchecked(found, [...unchecked, ...omitted])
+    const ofChecks = diagnose(system, checks, {usage: usage / 100, expiry}, {countsAdvice})
+    const withUnchecked = addUnchecked(ofChecks, [...unchecked, ...omitted])
     const diagnosis = flags.monitor
-      ? addAddresses(complete, flags.monitor)
-      : addConnection(complete, flags, others)
+      ? addAddresses(withUnchecked, flags.monitor)
+      : addConnection(withUnchecked, flags, otherContexts)
 
     this.log(await renderDiagnosis(diagnosis, system))
     if (diagnosis.status === 'ok') return diagnosis
     throw new Exit(EXIT_CODES[diagnosis.status], diagnosis)
   }
 
+  /**
+   * Finds the other context of a pair NAME and NAME-sys: `system` if the command runs with NAME, or
+   * `account` if it runs with NAME-sys. Otherwise, returns the URLs for suggested commands.
+   */
   private async findOtherContexts(): Promise<OtherContexts> {
     const settings = await this.settings()
     // A login that is given for this command is meant to be used.
@@ -157,11 +163,15 @@ export default class ServerDoctor extends NatsCommand {
     return new LiveServers(await this.connections.open(settings), settings.timeout.value)
   }
 
-  /** Undefined if there is only a user of the system account. */
-  private async readAccount(system: System, others: OtherContexts) {
-    const own = await this.settings()
-    const settings = others.account ? withLoginOf(others.account, own) : own
-    if (!others.system && !others.account && !withLocalSystemLogin(settings)) return undefined
+  /** Undefined if no server is down, or if there is only a user of the system account. */
+  private async readAccount(system: System, otherContexts: OtherContexts) {
+    const currentSettings = await this.settings()
+    const settings = otherContexts.account
+      ? withLoginOf(otherContexts.account, currentSettings)
+      : currentSettings
+    if (!otherContexts.system && !otherContexts.account && !withLocalSystemLogin(settings)) {
+      return undefined
+    }
     return readOwnAccount(system, async () =>
       createApi(await this.connections.open(settings), settings),
     )

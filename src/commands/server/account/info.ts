@@ -136,19 +136,19 @@ function renderAccount({
       },
       {
         title: 'Mappings',
-        rows: blocks(Object.entries(fitEachToModel(mappings, [DESTINATION])).map(mapping)),
+        rows: joinBlocks(Object.entries(fitEachToModel(mappings, [DESTINATION])).map(mappingRows)),
       },
-      {title: 'Imports', rows: blocks(imports.map(imported))},
-      {title: 'Exports', rows: blocks(exports.map(exported))},
+      {title: 'Imports', rows: joinBlocks(imports.map(importRows))},
+      {title: 'Exports', rows: joinBlocks(exports.map(exportRows))},
     ].filter(({rows}) => rows.length > 0),
   )
 }
 
 /** Joins rows with empty lines between them. */
-const blocks = (all: Row[][]): (Row | null)[] =>
+const joinBlocks = (all: Row[][]): (Row | null)[] =>
   all.flatMap((rows, i) => (i === 0 ? rows : [null, ...rows]))
 
-const mapping = ([source, destinations]: [string, (typeof DESTINATION)[]]): Row[] => [
+const mappingRows = ([source, destinations]: [string, (typeof DESTINATION)[]]): Row[] => [
   ['Subject', source],
   [
     'Destination',
@@ -162,7 +162,7 @@ const mapping = ([source, destinations]: [string, (typeof DESTINATION)[]]): Row[
   ],
 ]
 
-const imported = ({
+const importRows = ({
   subject,
   account,
   local_subject: local,
@@ -181,7 +181,7 @@ const imported = ({
   ['Invalid', invalid || undefined],
 ]
 
-const exported = ({
+const exportRows = ({
   subject,
   type,
   token_req,

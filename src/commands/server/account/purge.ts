@@ -33,23 +33,24 @@ export default class ServerAccountPurge extends NatsCommand {
     if (!isName(account)) throw new UsageError(`${quote(account)} is not a valid account name`)
 
     const domain = readNamedDomain(await this.settings())
-    const system = await this.servers()
+    const allServers = await this.servers()
     const api = await this.jetstream()
-    const servers = await selectDomain(system, api, domain)
+    const servers = await selectDomain(allServers, api, domain)
 
     const id = await resolveAccountId(servers, account)
-    const {streams, answered, down} = await streamsOfAccount(servers, id)
-    if (down.length > 0) {
+    const {streams, answerCount, downServers} = await readAccountStreams(servers, id)
+    if (downServers.length > 0) {
       this.warn(
-        `${describeDown(down)}: offline streams are deleted too, and their content is unknown`,
+        `${describeDown(downServers)}: offline streams are deleted too, and their content is unknown`,
       )
     }
-    const total = (field: keyof Content) =>
+    const total = (field: keyof StreamSize) =>
       [...streams.values()].reduce<Integer>((sum, one) => plus(sum, one[field]), 0)
-    const content = `${counted(total('messages'), 'message')} (${bytes(total('bytes'))})`
-    const data = `all data of account ${account}: ${counted(streams.size, 'stream')}, ${content}`
+    const sizeText = `${counted(total('messages'), 'message')} (${bytes(total('bytes'))})`
+    const deletionText = `all data of account ${account}: ${counted(streams.size, 'stream')}, ${sizeText}`
     if (flags['dry-run']) {
-      return this.changes.preview(`delete ${data}`, {
+      // A dry run prints the result that a real run would have.
+      return this.changes.preview(`delete ${deletionText}`, {
         account,
         initiated: true,
         streams: streams.size,
@@ -58,68 +59,68 @@ export default class ServerAccountPurge extends NatsCommand {
     }
 
     const announcement = await this.changes.confirmLoss(
-      {effect: `delete ${data}`, streams: [ALL_STREAMS]},
+      {effect: `delete ${deletionText}`, streams: [ALL_STREAMS]},
       flags,
     )
 
     await purgeAccount(api, id, announcement)
     this.log(`Purge operation on account ${account} initiated`)
-    const left = await leftAfter(api.timeout, async () => {
-      return (await streamsOfAccount(servers, id, answered)).streams.size
+    const remaining = await pollUntilZero(api.timeout, async () => {
+      return (await readAccountStreams(servers, id, answerCount)).streams.size
     })
 
-    const result = {account, initiated: true, streams: streams.size - left}
-    if (left > 0) {
-      throw new CliError(`${counted(left, 'stream')} of account ${account} are not deleted yet`, {
-        exitCode: ExitCode.Timeout,
-        hint: 'the servers continue to delete them; raise --timeout to wait longer',
-        result,
-      })
+    const result = {account, initiated: true, streams: streams.size - remaining}
+    if (remaining > 0) {
+      throw new CliError(
+        `${counted(remaining, 'stream')} of account ${account} are not deleted yet`,
+        {
+          exitCode: ExitCode.Timeout,
+          hint: 'the servers continue to delete them; raise --timeout to wait longer',
+          result,
+        },
+      )
     }
 
     if (streams.size === 0) this.log('It had no streams')
     else this.log(`Deleted ${counted(streams.size, 'stream')} of account ${account}`)
 
-    this.changes.logDeletionToStderr(`Deleted ${data}`)
+    this.changes.logDeletionToStderr(`Deleted ${deletionText}`)
     return result
   }
 }
 
-/**
- * Waits until nothing is left, or for a time (ms).
- *
- * @returns the number left
- */
-const leftAfter = (timeout: number, count: () => Promise<number>): Promise<number> =>
-  poll(count, {timeout, interval: POLL_MS, until: (left) => left === 0})
+/** Returns the last count, which is above 0 after the timeout (ms). */
+const pollUntilZero = (timeout: number, count: () => Promise<number>): Promise<number> =>
+  poll(count, {timeout, interval: POLL_MS, until: (value) => value === 0})
 
-type Content = {messages: Integer; bytes: Integer}
+type StreamSize = {messages: Integer; bytes: Integer}
 
-const STREAMS = {stream_detail: [{name: '', state: {messages: 0, bytes: 0} as Content}]}
+const ACCOUNT = {stream_detail: [{name: '', state: {messages: 0, bytes: 0} as StreamSize}]}
 
 /**
- * The content of each stream's largest replica, and the number of servers that responded.
+ * The size of each stream's largest replica, by the name of the stream. `downServers` are the
+ * members of the meta group that did not respond.
  *
  * @param expect the number of running servers, if known
  * @throws CliError if there are several meta leaders
  */
-async function streamsOfAccount(servers: Servers, account: string, expect?: number) {
+async function readAccountStreams(servers: Servers, account: string, expect?: number) {
   const {answers} = await collectAnswers(servers, {
     kind: 'JSZ',
     options: {account, streams: true},
     expect,
   })
   const members = findMetaGroup(answers)?.replicas.map(({name}) => name) ?? []
-  const down = members.filter((name) => !answers.some(({server}) => server.name === name))
+  const downServers = members.filter((name) => !answers.some(({server}) => server.name === name))
 
-  const streams = new Map<string, Content>()
+  const streams = new Map<string, StreamSize>()
   for (const {data} of answers) {
-    for (const {stream_detail} of fitToModel(data.account_details, [STREAMS])) {
+    for (const {stream_detail} of fitToModel(data.account_details, [ACCOUNT])) {
       for (const {name, state} of stream_detail) {
         if (state.bytes >= (streams.get(name)?.bytes ?? 0)) streams.set(name, state)
       }
     }
   }
 
-  return {streams, answered: answers.length, down}
+  return {streams, answerCount: answers.length, downServers}
 }

@@ -6,9 +6,9 @@ import {noSuchServer, requireAllServers} from '#core/system-api/servers.ts'
 import {
   type BalancePlan,
   balanceConnections,
-  closings,
   describePlans,
-  planBalancing,
+  listClosings,
+  readLoadsAndPlan,
 } from '#topics/server/balance.ts'
 
 const TWO_MINUTES = 120_000
@@ -53,15 +53,15 @@ export default class ServerClusterBalance extends NatsCommand {
       )
     }
     const {timeout} = await this.settings()
-    const choice = {cluster, server, account, subject, kinds, idle}
+    const criteria = {cluster, server, account, subject, kinds, idle}
     const balancing = {
       servers: await this.servers(),
       nc: await this.connect(),
-      choice,
+      criteria,
       timeout: timeout.value,
     }
 
-    const {plans, faults} = await planBalancing(balancing)
+    const {plans, faults} = await readLoadsAndPlan(balancing)
     const names = plans.flatMap(({servers}) => servers.map(({server}) => server.name))
     if (names.length === 0) throw new CliError('the servers are not clustered')
     if (server && !names.includes(server)) throw noSuchServer({name: server, cluster}, names)
@@ -71,7 +71,7 @@ export default class ServerClusterBalance extends NatsCommand {
         `Balancing ${plans.length} clusters, pass --cluster to balance one`,
       )
     }
-    const count = closings(plans).length
+    const count = listClosings(plans).length
     if (count > 0) {
       await this.changes.confirm(`Really close ${counted(count, 'connection')}?`, flags)
     }

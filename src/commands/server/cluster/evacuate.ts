@@ -38,10 +38,10 @@ export default class ServerClusterEvacuate extends NatsCommand {
 
   async run(): Promise<Evacuation> {
     const {args, flags} = await this.parse(ServerClusterEvacuate)
-    const named = readNamedDomain(await this.settings())
-    const system = await this.servers()
+    const namedDomain = readNamedDomain(await this.settings())
+    const allServers = await this.servers()
     const api = await this.jetstream()
-    const servers = await selectDomain(system, api, named)
+    const servers = await selectDomain(allServers, api, namedDomain)
 
     const {answers} = await collectAnswers(servers, {kind: 'JSZ'})
     const leader = answers.find(isMetaLeader) ?? answers[0]
@@ -50,21 +50,22 @@ export default class ServerClusterEvacuate extends NatsCommand {
     const member = await pickMember(group, args.server)
     const {name: server, peer} = member
 
-    const domain = leader?.server.domain ?? ''
-    const before = await readPlacement(servers, {domain})
+    const leaderDomain = leader?.server.domain ?? ''
+    const before = await readPlacement(servers, {domain: leaderDomain})
     const running = before.hosts.some(({name}) => name === server)
-    const moving = findStreamsOn(before, server).map(([, placed]) => placed)
-    const streams = sortOutcomes(
-      moving.map((placed) => predictOutcome(placed, before.hosts, server)),
+    const streamsOnServer = findStreamsOn(before, server).map(([, placed]) => placed)
+    const predictions = sortOutcomes(
+      streamsOnServer.map((placed) => predictOutcome(placed, before.hosts, server)),
     )
-    const plan: Evacuation = {server, peer, running, evacuated: false, streams}
+    const plan: Evacuation = {server, peer, running, evacuated: false, streams: predictions}
 
-    const isAsking = flags['dry-run'] || !flags.force
-    if (isAsking && streams.length > 0) this.changes.show(renderEvacuationPlan(plan), flags)
-    const effect = `evacuate server ${server} with ${counted(streams.length, 'stream')}`
-    const forecasts = forecastEvacuation(plan, moving, leader?.server.ver ?? '')
+    const showsPlan = flags['dry-run'] || !flags.force
+    if (showsPlan && predictions.length > 0) this.changes.show(renderEvacuationPlan(plan), flags)
+    const effect = `evacuate server ${server} with ${counted(predictions.length, 'stream')}`
+    const lossForecasts = forecastEvacuation(plan, streamsOnServer, leader?.server.ver ?? '')
+    // A dry run ends here.
     const announcement = await this.changes.confirmLoss(
-      {effect, streams: [ALL_STREAMS], forecasts, result: plan},
+      {effect, streams: [ALL_STREAMS], forecasts: lossForecasts, result: plan},
       flags,
     )
 
@@ -72,7 +73,7 @@ export default class ServerClusterEvacuate extends NatsCommand {
     this.notice(`Requested evacuation of server ${server}`)
     if (flags.wait === 0) return {...plan, streams: []}
 
-    const read = () => readPlacement(servers, {domain, maxSilence: MAX_SILENCE_MS})
+    const read = () => readPlacement(servers, {domain: leaderDomain, maxSilence: MAX_SILENCE_MS})
     const outcomes = await waitForEvacuation(read, {
       server,
       before,

@@ -34,7 +34,7 @@ type Row = {account: string; name_tag: string; connections: number} & Record<
   Integer
 >
 /** Further fields in JSON. */
-type Details = {server: ServerInfo[]; connection_info: ConnectionRecord[]}
+type JsonDetails = {server: ServerInfo[]; connection_info: ConnectionRecord[]}
 
 const COLUMNS: Columns<Row> = {
   account: ['Account', accountName],
@@ -92,20 +92,21 @@ type Options = {
 }
 
 async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, json}: Options) {
-  const accounts = new Map<string, Row & Partial<Details>>()
+  const accounts = new Map<string, Row & Partial<JsonDetails>>()
   const ensureRow = (account: string, name_tag = '') => {
-    const none = {account, name_tag, connections: 0, ...integerFields('subs', ...SUMS)}
+    const emptyRow = {account, name_tag, connections: 0, ...integerFields('subs', ...SUMS)}
     const row = accounts.get(account) ?? {
-      ...none,
+      ...emptyRow,
       ...(json ? {server: [], connection_info: []} : {}),
     }
     accounts.set(account, row)
     return row
   }
 
-  // This comes first because it needs the system account, which then also lists the connections.
-  const names: string[][] = []
-  if (all) await ask('ACCOUNTZ', {}, ({data}) => names.push(fitToModel(data.accounts, [''])))
+  // ACCOUNTZ comes first, because it can switch the command to the system account. CONNZ then lists
+  // the connections of all accounts, instead of those of the user's account.
+  const nameLists: string[][] = []
+  if (all) await ask('ACCOUNTZ', {}, ({data}) => nameLists.push(fitToModel(data.accounts, [''])))
 
   await ask('CONNZ', {auth: true, subscriptions: json}, ({server, data}: ServerResponse) => {
     for (const given of fitToModel(data.connections, [{}]) as Json[]) {
@@ -119,7 +120,7 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
     }
   })
 
-  for (const name of names.flat()) ensureRow(name)
+  for (const name of nameLists.flat()) ensureRow(name)
 
   const max = top ?? (csv || json ? Infinity : MAX_ROWS)
   const rows = rank([...accounts.values()], {by: SORTS[sort], ties: ['account'], reverse, top: max})

@@ -5,9 +5,9 @@ import type {ServerResponse} from '#core/system-api/answer.ts'
 import {fitEachToModel, fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 import {
   address,
-  between,
   type Columns,
-  distinct,
+  formatDistinctCount,
+  nanosecondsBetween,
   ReportCommand,
   reportArgs,
   reportFlags,
@@ -33,17 +33,20 @@ type Row = {server: string; name: string; port: number; kind: string; connection
   accounts?: number
 }
 
-/** The gateways of a server, or a row for the table. */
+/**
+ * A row for each gateway connection of a server. `name` is the server's own cluster, and
+ * `connection` begins with the remote one. A server without any gets a placeholder with `kind: ''`.
+ */
 function toRows({server, data}: ServerResponse): Row[] {
   const {name, port} = fitToModel(data, {name: '', port: 0})
-  const row = (kind: string, cluster: string, {connection, accounts}: typeof GATEWAY) => ({
+  const toRow = (kind: string, remoteCluster: string, {connection, accounts}: typeof GATEWAY) => ({
     server: server.name,
     name,
     port,
     kind,
-    connection: `${cluster} ${address(connection.ip, connection.port)}`.trim(),
+    connection: `${remoteCluster} ${address(connection.ip, connection.port)}`.trim(),
     id: `gid:${connection.cid}`,
-    uptime: between(connection.start, data.now),
+    uptime: nanosecondsBetween(connection.start, data.now),
     rtt: toNanoseconds(connection.rtt),
     bytes: plus(connection.in_bytes, connection.out_bytes),
     accounts: accounts.length,
@@ -53,9 +56,9 @@ function toRows({server, data}: ServerResponse): Row[] {
   const outbound = Object.entries(fitEachToModel(data.outbound_gateways, GATEWAY))
   const rows = [
     ...inbound.flatMap(([cluster, gateways]) =>
-      gateways.map((gateway) => row('Inbound', cluster, gateway)),
+      gateways.map((gateway) => toRow('Inbound', cluster, gateway)),
     ),
-    ...outbound.map(([cluster, gateway]) => row('Outbound', cluster, gateway)),
+    ...outbound.map(([cluster, gateway]) => toRow('Outbound', cluster, gateway)),
   ]
   return rows.length > 0 ? rows : [{server: server.name, name, port, kind: '', connection: ''}]
 }
@@ -73,6 +76,7 @@ const COLUMNS: Columns<Row> = {
   accounts: 'Accounts',
 }
 
+/** `--sort cluster` orders by the server's own cluster. */
 const SORTS = {server: 'server', cluster: 'name'} as const
 
 export default class ServerReportGateways extends ReportCommand {
@@ -98,10 +102,13 @@ export default class ServerReportGateways extends ReportCommand {
       options: {accounts: true, name: flags['filter-name']},
       order: {...flags, by: SORTS[flags.sort], ties: ['server', 'kind', 'connection']},
       totals: (gateways) => ({
-        server: distinct(gateways.map(({server}) => server)),
-        name: distinct(gateways.map(({name}) => name)),
+        server: formatDistinctCount(gateways.map(({server}) => server)),
+        name: formatDistinctCount(gateways.map(({name}) => name)),
         connection: formatNumber(gateways.filter(({kind}) => kind).length),
-        bytes: gateways.reduce((total, {bytes: own = 0}) => plus(total, own), 0 as Integer),
+        bytes: gateways.reduce(
+          (total, {bytes: rowBytes = 0}) => plus(total, rowBytes),
+          0 as Integer,
+        ),
       }),
       grouped: ['server', 'name', 'port', 'kind'],
       drop: ['port', 'accounts', 'id', 'uptime', 'name'],

@@ -4,7 +4,7 @@ import {fitToModel, textFields} from '#core/system-api/conform.ts'
 import {
   type AskForReport,
   type Columns,
-  distinct,
+  formatDistinctCount,
   ReportCommand,
   rank,
   reportArgs,
@@ -100,7 +100,7 @@ async function reportHealth(
   const table = reportTable('Health Report', COLUMNS, rows, {
     totals: {
       server: String(answers.length),
-      cluster: distinct(answers.map(({cluster}) => cluster)),
+      cluster: formatDistinctCount(answers.map(({cluster}) => cluster)),
       status: `ok: ${healthy} / err: ${answers.length - healthy}`,
       error: String(
         answers.reduce((sum, {error, errors}) => sum + errors.length + (error ? 1 : 0), 0),

@@ -4,9 +4,9 @@ import type {ServerResponse} from '#core/system-api/answer.ts'
 import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import {
   address,
-  between,
   type Columns,
-  distinct,
+  formatDistinctCount,
+  nanosecondsBetween,
   ReportCommand,
   reportArgs,
   reportFlags,
@@ -38,7 +38,7 @@ const toRows = ({server, data}: ServerResponse) =>
       name: remote_name || remote_id,
       address: address(ip, port),
       id: `rid:${rid}`,
-      uptime: between(start, data.now),
+      uptime: nanosecondsBetween(start, data.now),
       rtt: toNanoseconds(rtt),
       ...others,
     }
@@ -87,8 +87,8 @@ export default class ServerReportRoutes extends ReportCommand {
       rowsOf: toRows,
       order: {...flags, by: SORTS[flags.sort], ties: ['server', 'name', 'account', 'id']},
       totals: (routes) => ({
-        server: distinct(routes.map(({server}) => server)),
-        cluster: distinct(routes.map(({cluster}) => cluster)),
+        server: formatDistinctCount(routes.map(({server}) => server)),
+        cluster: formatDistinctCount(routes.map(({cluster}) => cluster)),
         address: formatNumber(routes.length),
         ...sum(routes, ['subscriptions', 'in_bytes', 'out_bytes']),
       }),

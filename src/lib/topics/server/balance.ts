@@ -1,3 +1,7 @@
+// A server cannot move a client to another server, but it can close the connection. The client then
+// reconnects to any server of the cluster, which may be the same one. So balancing counts the
+// connections of each server, closes the surplus, and counts again.
+
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
@@ -8,13 +12,15 @@ import {fitToModel, integerFields, textFields} from '#core/system-api/conform.ts
 import {commandServer} from '#core/system-api/requests.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 
-/** Only connections on `server` that were `idle` for this time (ms) are closed. */
+/** `cluster`, `account`, `subject` and `kinds` select the connections that are counted. */
 type Criteria = {
   cluster?: string
+  /** Close only connections on the server with this name. */
   server?: string
   account?: string
   subject?: string
   kinds: string[]
+  /** Close only connections that were idle for this time (ms), or that have reconnected. */
   idle: number
 }
 
@@ -31,16 +37,17 @@ const TOLERANCE = 0.1
 const POLL_MS = 250
 const CONNECTION = {...textFields('kind', 'last_activity', 'start'), ...integerFields('cid')}
 
-type Balancing = {servers: Servers; nc: NatsConnection; choice: Criteria; timeout: number}
+type Balancing = {servers: Servers; nc: NatsConnection; criteria: Criteria; timeout: number}
 
 /**
- * Selects connections to close: their clients reconnect to other servers.
+ * Asks the servers for their connections, and returns a plan for each cluster. The connection of
+ * this command is not counted.
  *
- * @param elapsed the time (ms) since balancing began: younger connections have reconnected, and are
- *   closed first
+ * @param elapsed the time (ms) since closing began, or 0 before that. A younger connection is
+ *   taken for a client that has reconnected.
  */
-export async function planBalancing({servers, nc, choice}: Balancing, elapsed = 0) {
-  const {cluster, server: only, account: acc, subject: filter_subject, kinds, idle} = choice
+export async function readLoadsAndPlan({servers, nc, criteria}: Balancing, elapsed = 0) {
+  const {cluster, server: serverName, account: acc, subject: filter_subject, kinds, idle} = criteria
   const {server_id, client_id} = nc.info!
   const loads = new Map<string, ServerLoad>()
   const question = {kind: 'CONNZ', options: {acc, filter_subject}, select: {cluster}} as const
@@ -54,35 +61,41 @@ export async function planBalancing({servers, nc, choice}: Balancing, elapsed = 
       const since = (time: string) => Date.parse(server.time) - Date.parse(time) || 0
       const connection = {cid, age: since(times.start), idle: since(times.last_activity)}
       const isClosable = connection.idle >= idle || connection.age < elapsed
-      if (isClosable && (!only || only === server.name)) load.closable.push(connection)
+      if (isClosable && (!serverName || serverName === server.name)) load.closable.push(connection)
     }
   })
-  return {plans: planConnectionBalance([...loads.values()], elapsed), faults}
+  return {plans: planClusters([...loads.values()], elapsed), faults}
 }
 
 /**
- * Closes the planned connections over a time (ms). Clients may reconnect to the same server: this
- * closes surplus connections a second time, and returns the new distribution.
+ * Closes the planned connections over a duration (ms). If there is still a surplus, a second pass
+ * closes it at the same pace, which takes additional time.
+ *
+ * @returns new plans, which have the numbers of connections at the end
  */
 export async function balanceConnections(
   balancing: Balancing,
   plans: BalancePlan[],
-  time: number,
+  duration: number,
 ): Promise<BalancePlan[]> {
   const began = performance.now()
-  const pause = time / closings(plans).length
+  const pause = duration / listClosings(plans).length
   const total = sumConnections(plans)
-  await close(balancing, plans, pause)
+  await closeConnections(balancing, plans, pause)
 
-  const returned = await settled(balancing, total, began)
-  if (closings(returned).length === 0) return returned
+  const secondPlans = await planAfterReconnects(balancing, total, began)
+  if (listClosings(secondPlans).length === 0) return secondPlans
 
-  await close(balancing, returned, pause)
-  return settled(balancing, total, began)
+  await closeConnections(balancing, secondPlans, pause)
+  return planAfterReconnects(balancing, total, began)
 }
 
-async function close({nc, timeout}: Balancing, plans: BalancePlan[], pause: number): Promise<void> {
-  for (const [i, {server, cid}] of closings(plans).entries()) {
+async function closeConnections(
+  {nc, timeout}: Balancing,
+  plans: BalancePlan[],
+  pause: number,
+): Promise<void> {
+  for (const [i, {server, cid}] of listClosings(plans).entries()) {
     if (i > 0) await delay(pause)
     await commandServer(nc, server, 'KICK', {cid}, timeout).catch((error) => {
       // The client has disconnected.
@@ -91,10 +104,14 @@ async function close({nc, timeout}: Balancing, plans: BalancePlan[], pause: numb
   }
 }
 
-/** The distribution after all clients have reconnected, or after the timeout. */
-async function settled(balancing: Balancing, total: number, began: number): Promise<BalancePlan[]> {
+/** Plans again when the servers have `total` connections again, or after the timeout. */
+async function planAfterReconnects(
+  balancing: Balancing,
+  total: number,
+  began: number,
+): Promise<BalancePlan[]> {
   await delay(POLL_MS)
-  const {plans} = await poll(() => planBalancing(balancing, performance.now() - began), {
+  const {plans} = await poll(() => readLoadsAndPlan(balancing, performance.now() - began), {
     timeout: balancing.timeout,
     interval: POLL_MS,
     until: ({plans}) => sumConnections(plans) >= total,
@@ -105,13 +122,13 @@ async function settled(balancing: Balancing, total: number, began: number): Prom
 const sumConnections = (plans: BalancePlan[]) =>
   plans.reduce((sum, {connections}) => sum + connections, 0)
 
-export const closings = (plans: BalancePlan[]): {server: ServerInfo; cid: Integer}[] =>
+export const listClosings = (plans: BalancePlan[]): {server: ServerInfo; cid: Integer}[] =>
   plans.flatMap(({servers}) =>
-    servers.flatMap(({server, close}) => close.map((cid) => ({server, cid}))),
+    servers.flatMap(({server, cidsToClose}) => cidsToClose.map((cid) => ({server, cid}))),
   )
 
 /** Clusters are balanced separately, because clients only discover the servers of their own. */
-export const planConnectionBalance = (loads: ServerLoad[], elapsed = 0): BalancePlan[] =>
+export const planClusters = (loads: ServerLoad[], elapsed = 0): BalancePlan[] =>
   [...new Set(loads.map(({server}) => server.cluster))]
     .filter(Boolean)
     .sort()
@@ -129,8 +146,7 @@ export type BalancePlan = {
 type ServerPlan = {
   server: ServerInfo
   connections: number
-  /** The connections to close. */
-  close: Integer[]
+  cidsToClose: Integer[]
 }
 
 /**
@@ -142,15 +158,16 @@ function planCluster(cluster: string, loads: ServerLoad[], elapsed: number): Bal
   const connections = members.reduce((sum, {count}) => sum + count, 0)
   const mean = connections / members.length
   const target = Math.ceil(mean)
-  const hasReturned = ({age}: Connection) => Number(age < elapsed)
-  const order = (a: Connection, b: Connection) => hasReturned(b) - hasReturned(a) || b.idle - a.idle
+  const hasReconnected = ({age}: Connection) => Number(age < elapsed)
+  const order = (a: Connection, b: Connection) =>
+    hasReconnected(b) - hasReconnected(a) || b.idle - a.idle
 
   const servers = members
     .toSorted((a, b) => (a.server.name < b.server.name ? -1 : 1))
     .map(({server, count, closable}) => {
       const surplus = count - target > mean * TOLERANCE ? count - target : 0
-      const close = closable.toSorted(order).slice(0, surplus)
-      return {server, connections: count, close: close.map(({cid}) => cid)}
+      const chosen = closable.toSorted(order).slice(0, surplus)
+      return {server, connections: count, cidsToClose: chosen.map(({cid}) => cid)}
     })
   return {cluster, connections, target, servers}
 }
@@ -159,7 +176,7 @@ export const describePlans = (plans: BalancePlan[]): string[] =>
   plans.flatMap(({cluster, connections, target, servers}) => [
     `Cluster ${cluster} has ${counted(connections, 'connection')}, at most ${formatNumber(target)} for each of ${counted(servers.length, 'server')}`,
     ...servers.map(
-      ({server, connections: own, close}) =>
-        `Server ${server.name} has ${counted(own, 'connection')}, ${formatNumber(close.length)} to close`,
+      ({server, connections: count, cidsToClose}) =>
+        `Server ${server.name} has ${counted(count, 'connection')}, ${formatNumber(cidsToClose.length)} to close`,
     ),
   ])

@@ -16,8 +16,8 @@ import type {Connection} from './answers.ts'
 import {
   type AskForReport,
   address,
-  between,
   type Columns,
+  nanosecondsBetween,
   type Order,
   rank,
   reportTable,
@@ -36,8 +36,9 @@ const SORTS = {
   subs: 'subscriptions',
 } as const
 
-const STATES = {open: 0, closed: 1, all: 2} as const
-type State = keyof typeof STATES
+/** The values of the option `state` of CONNZ. */
+const STATE_CODES = {open: 0, closed: 1, all: 2} as const
+type State = keyof typeof STATE_CODES
 
 export const connectionFlags = {
   sort: sortFlag(SORTS, 'subs'),
@@ -46,7 +47,7 @@ export const connectionFlags = {
     'USER',
     'Only connections of this user; in operator mode, its public key',
   ),
-  state: Flags.option({options: Object.keys(STATES) as State[]})({
+  state: Flags.option({options: Object.keys(STATE_CODES) as State[]})({
     summary: 'Open connections, closed ones, or both (default open)',
   }),
   'closed-reason': textOrNoneFlag(
@@ -96,34 +97,35 @@ function compileCondition(source: string): Condition {
 }
 
 /** The request options for these criteria, and a filter for what servers cannot filter. */
-function selectConnections(options: Criteria) {
-  const {subject, username, account, filter} = options
-  const reason = options['closed-reason']?.toLowerCase() ?? ''
-  const state = options.state ?? (reason ? 'closed' : 'open')
+function selectConnections(criteria: Criteria) {
+  const {subject, username, account, filter} = criteria
+  const reason = criteria['closed-reason']?.toLowerCase() ?? ''
+  const state = criteria.state ?? (reason ? 'closed' : 'open')
   if (reason && state === 'open') {
     throw new UsageError('--closed-reason needs --state closed or all')
   }
-  if (options.archive && state !== 'open') {
+  if (criteria.archive && state !== 'open') {
     throw new UsageError('an archive has no closed connections', 'omit --state and --closed-reason')
   }
 
   const condition = filter === undefined ? undefined : compileCondition(filter)
 
   const matches = (connection: Json, server: ServerInfo): boolean => {
-    if (options.archive && !matchesArchived(connection, options)) return false
+    if (criteria.archive && !matchesArchived(connection, criteria)) return false
     const hasReason = !reason || fitToModel(connection.reason, '').toLowerCase().includes(reason)
     if (!condition) return hasReason
 
     const scope = {...connection, server, conns: connection}
+    // The observer collects what `checkAgainstData` needs to find mistakes in the expression.
     condition.observer.observe(scope)
     return hasReason && condition.holds(scope)
   }
 
   return {
     state,
-    options: {
+    requestOptions: {
       auth: true,
-      state: STATES[state],
+      state: STATE_CODES[state],
       subscriptions: condition !== undefined,
       filter_subject: subject,
       user: username,
@@ -154,17 +156,22 @@ function matchesArchived(connection: Json, {username, subject}: Criteria): boole
 
 type Row = ReturnType<typeof toConnectionRow>
 
-/** @param now time of the response by the server's clock */
+/**
+ * In the row, `number` is the id of the connection, for sorting. `cid` is that id as it is shown:
+ * `12`, or `L12` for a leaf node.
+ *
+ * @param now time of the response by the server's clock
+ */
 export function toConnectionRow(connection: Json, server: ServerInfo, now: unknown) {
-  const {cid, kind, ip, port, start, stop, ...others} = pickModelFields(connection, CONNECTION)
+  const {cid, kind, ip, port, start, stop, ...fields} = pickModelFields(connection, CONNECTION)
   return {
-    ...others,
+    ...fields,
     number: cid,
     cid: `${kind === 'Leafnode' ? 'L' : ''}${cid}`,
     server: server.name,
     cluster: server.cluster,
     address: address(ip, port),
-    uptime: between(start, stop || now),
+    uptime: nanosecondsBetween(start, stop || now),
   }
 }
 
@@ -191,7 +198,7 @@ const COLUMNS: Columns<Row> = {
 const SUMS = ['in_msgs', 'out_msgs', 'in_bytes', 'out_bytes', 'subscriptions'] as const
 
 /** Keeps the first rows of an order. Memory holds only about twice as many. */
-function topRows<R>(order: Order<R> & {top: number}) {
+function createTopRows<R>(order: Order<R> & {top: number}) {
   let rows: R[] = []
   const ranked = () => rank(rows, order)
   const add = (row: R) => {
@@ -210,36 +217,38 @@ export function connectionReport(
   options: Options,
 ): (ask: AskForReport) => Promise<ServerReport<ConnectionRecord[]>> {
   const {sort, reverse, csv, json} = options
-  const {matches, condition, state, options: criteria} = selectConnections(options)
+  const {matches, condition, state, requestOptions} = selectConnections(options)
   const top = options.top ?? (csv || json ? Infinity : MAX_ROWS)
   return async (ask) => {
     const order: Order<Row> = {by: SORTS[sort], ties: ['server', 'number'], reverse}
-    const found = topRows<Row & {whole?: ConnectionRecord}>({...order, top})
+    // Rows have a `record` only with --json, where it is the result.
+    const topConnections = createTopRows<Row & {record?: ConnectionRecord}>({...order, top})
     const totals = {count: 0, ...integerFields(...SUMS)}
-    const servers = new Map<string, {server: string; cluster: string; connections: number}>()
+    const serverRowsById = new Map<string, {server: string; cluster: string; connections: number}>()
+    // Whether any connection names its user; undefined while there are no connections.
     let hasUsers: boolean | undefined
 
     await ask(
       'CONNZ',
-      {...criteria, ...(json ? {subscriptions: true} : {})},
+      {...requestOptions, ...(json ? {subscriptions: true} : {})},
       ({server, data}: ServerResponse) => {
-        const own = servers.get(server.id) ?? {
+        const serverRow = serverRowsById.get(server.id) ?? {
           server: server.name,
           cluster: server.cluster,
           connections: 0,
         }
 
-        for (const given of fitToModel(data.connections, [{}]) as Json[]) {
-          hasUsers ||= Boolean(given.authorized_user)
-          if (!matches(given, server)) continue
-          const row = toConnectionRow(given, server, data.now)
-          found.add(json ? {...row, whole: {...(given as Connection), server}} : row)
+        for (const connection of fitToModel(data.connections, [{}]) as Json[]) {
+          hasUsers ||= Boolean(connection.authorized_user)
+          if (!matches(connection, server)) continue
+          const row = toConnectionRow(connection, server, data.now)
+          topConnections.add(json ? {...row, record: {...(connection as Connection), server}} : row)
           for (const field of SUMS) totals[field] = plus(totals[field], row[field])
           totals.count++
-          own.connections++
+          serverRow.connections++
         }
 
-        if (own.connections > 0) servers.set(server.id, own)
+        if (serverRow.connections > 0) serverRowsById.set(server.id, serverRow)
       },
     )
 
@@ -254,7 +263,7 @@ export function connectionReport(
       forwardTo(({text}) => warnings.push(text)),
     )
 
-    const rows = found.ranked()
+    const rows = topConnections.ranked()
     const {count, ...sums} = totals
     const table = reportTable(
       `Top ${formatNumber(rows.length)} Connections out of ${formatNumber(count)} by ${sort}`,
@@ -282,7 +291,7 @@ export function connectionReport(
     const perServer = reportTable(
       'Connections per server',
       {server: 'Server', cluster: 'Cluster', connections: 'Connections'},
-      rank([...servers.values()], {by: 'connections', ties: ['server']}),
+      rank([...serverRowsById.values()], {by: 'connections', ties: ['server']}),
     )
 
     return {
@@ -290,7 +299,7 @@ export function connectionReport(
       hasNoConnections: count === 0,
       csv: table.csv,
       text: () => (count === 0 ? 'No connections' : join([table.text(), perServer.text()], '\n\n')),
-      result: rows.map(({whole}) => whole!),
+      result: rows.map(({record}) => record!),
     }
   }
 }

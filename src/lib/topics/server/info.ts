@@ -92,7 +92,7 @@ export function renderServerInfo(server: ServerInfo, data: object): string {
         ['Auth Required', variables.auth_required],
         ['TLS Required', variables.tls_required],
         ['Host', `${variables.host}:${variables.port}`],
-        ['Client URLs', listed(variables.connect_urls)],
+        ['Client URLs', nonEmpty(variables.connect_urls)],
       ],
     },
     {title: 'JetStream', rows: server.jetstream ? jetstreamRows(variables.jetstream) : []},
@@ -113,7 +113,7 @@ export function renderServerInfo(server: ServerInfo, data: object): string {
         ['Name', cluster.name],
         ['Tags', variables.tags.join(', ') || undefined],
         ['Host', `${cluster.addr}:${cluster.cluster_port}`],
-        ['URLs', listed(cluster.urls)],
+        ['URLs', nonEmpty(cluster.urls)],
       ],
     },
     {
@@ -121,22 +121,22 @@ export function renderServerInfo(server: ServerInfo, data: object): string {
       rows: [
         ['Name', gateway.name],
         ['Host', `${gateway.host}:${gateway.port}`],
-        ['Clusters', listed(gateway.gateways.map(({name}) => name))],
+        ['Clusters', nonEmpty(gateway.gateways.map(({name}) => name))],
       ],
     },
   ]
 
-  const absent = [
+  const absentTitles = [
     ...(server.jetstream ? [] : ['JetStream']),
     ...(cluster.name ? [] : ['Cluster']),
     ...(gateway.name ? [] : ['Super Cluster']),
   ]
 
-  const shown = sections.filter(({title}) => !title || !absent.includes(title))
+  const shown = sections.filter(({title}) => !title || !absentTitles.includes(title))
   return renderRecord(`Server information for ${server.name} (${server.id})`, shown)
 }
 
-const listed = (texts: string[]) => (texts.length > 0 ? texts : undefined)
+const nonEmpty = (texts: string[]) => (texts.length > 0 ? texts : undefined)
 
 const processRows = (variables: Variables): Row[] => [
   ['Version', variables.version],

@@ -5,7 +5,8 @@ import type {ServerInfo} from '#core/system-api/answer.ts'
 import {fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 import {type AskForReport, type Columns, rank, reportTable, sum} from './report.ts'
 
-const FIGURES = {...integerFields('memory', 'storage'), api: integerFields('total', 'errors')}
+// These are models for `fitToModel`: the fields that are read, with their defaults.
+const USAGE = {...integerFields('memory', 'storage'), api: integerFields('total', 'errors')}
 const GROUP = textFields('name', 'leader')
 const STREAM = {
   cluster: GROUP,
@@ -27,12 +28,12 @@ const META = {
     },
   ],
 }
-const SERVER = {
-  ...FIGURES,
+const JSZ = {
+  ...USAGE,
   ...integerFields('streams', 'consumers', 'messages', 'bytes'),
   disabled: false,
   meta_cluster: META,
-  account_details: [{...FIGURES, name: '', stream_detail: [STREAM]}],
+  account_details: [{...USAGE, name: '', stream_detail: [STREAM]}],
 }
 
 /** JetStream usage on one server, by all accounts or by one. */
@@ -64,7 +65,7 @@ const readQuorum = ({quorum_needed: needed, cluster_size: size}: typeof META): n
 
 function readUsage(
   {name, cluster, domain}: ServerInfo,
-  data: typeof SERVER,
+  data: typeof JSZ,
   account: string | undefined,
 ): JetStreamUsage {
   const {meta_cluster: meta, account_details: accounts, ...own} = data
@@ -76,7 +77,7 @@ function readUsage(
   ])
 
   const accountFigures = {
-    ...(accounts[0] ?? FIGURES),
+    ...(accounts[0] ?? USAGE),
     streams: states.length as Integer,
     consumers,
     ...totals,
@@ -188,7 +189,7 @@ export async function askJetStream(
 
   // A server with many accounts sends several responses.
   await ask('JSZ', options, ({server, data: given}) => {
-    const data = fitToModel(given, SERVER)
+    const data = fitToModel(given, JSZ)
     const {meta_cluster: meta, account_details: accounts, disabled} = data
     const streams = accounts.flatMap(({stream_detail}) => stream_detail)
     const {name, cluster} = server
@@ -228,13 +229,13 @@ export function usageTable(
   {account, compact}: {account?: string; compact: boolean},
 ) {
   const names = all.map(({server}) => server)
-  const short = compact ? withoutCommonDomain(names) : names
-  const shown = new Map(
-    all.map(({server, leader}, i) => [server, `${short[i]}${leader ? '*' : ''}`]),
+  const shortNames = compact ? withoutCommonDomain(names) : names
+  const labelByServer = new Map(
+    all.map(({server, leader}, i) => [server, `${shortNames[i]}${leader ? '*' : ''}`]),
   )
 
   const columns: Columns<JetStreamUsage> = {
-    server: ['Server', (name: string) => shown.get(name) ?? name],
+    server: ['Server', (name: string) => labelByServer.get(name) ?? name],
     cluster: 'Cluster',
     domain: 'Domain',
     streams: 'Streams',

@@ -5,7 +5,7 @@ import {renderTable} from '#core/output/layout/table.ts'
 import type {Span, Text} from '#core/output/sanitize.ts'
 import type {ServerResponse} from '#core/system-api/answer.ts'
 import {integerFields, pickModelFields} from '#core/system-api/conform.ts'
-import {type Columns, distinct, rank, reportTable, sum} from './report.ts'
+import {type Columns, formatDistinctCount, rank, reportTable, sum} from './report.ts'
 
 const FIGURES = {
   ...integerFields('mem', 'connections', 'subscriptions', 'slow_consumers'),
@@ -116,7 +116,7 @@ export function renderServers(servers: ServerRow[], compact: boolean): Text {
     : servers
   return reportTable('Server Overview', COLUMNS, rows, {
     totals: {
-      cluster: distinct(servers.map(({cluster}) => cluster)),
+      cluster: formatDistinctCount(servers.map(({cluster}) => cluster)),
       host: String(servers.length),
       js: String(servers.filter(({js}) => js !== 'no').length),
       ...sum(servers, ['connections', 'subscriptions', 'mem', 'slow_consumers']),

@@ -18,17 +18,24 @@ const STREAM = {
   consumer_detail: [{name: '', cluster: {replicas: [{name: ''}]}}],
 }
 const ACCOUNT = {name: '', stream_detail: [STREAM]}
-const STREAMS = {accounts: true, streams: true}
+const WITH_STREAMS = {accounts: true, streams: true}
 /** The replicas of a busy stream are behind for less than this. */
 const CATCH_UP_MS = 1000
-const NEW_REPLICAS =
+const NEW_REPLICA_WARNING =
   'the new replica of an interest stream with two replicas can lack unread messages. Check with `nats server stream-check` afterwards'
 
+/** A stream as one server has it. Its `title` is the same on all servers. */
 type Copy = ReturnType<typeof listCopies>[number]
 
 /**
- * Finds the streams and consumers of all accounts that no other running server has in full. Only a
- * running server can report its streams.
+ * Forecasts what the removal of a server loses, in all accounts:
+ * - streams that no other running server has in full
+ * - the positions of consumers that have no other replica
+ * - unread messages of interest streams, on server versions that can lose them in a move
+ *
+ * A server that is down cannot report its streams, and gets one general forecast.
+ *
+ * @returns `isEmpty` is true if the server has answered that it has no streams
  */
 export async function forecastRemovedServer(
   servers: Servers,
@@ -44,7 +51,7 @@ export async function forecastRemovedServer(
       stream: ALL_STREAMS,
       loss: NO_LOSS,
       descriptions: serverHas(version, 'losesInterestInMoves')
-        ? [unknown, NEW_REPLICAS]
+        ? [unknown, NEW_REPLICA_WARNING]
         : [unknown],
     }
     return {forecasts: [forecast], isEmpty: false}
@@ -52,47 +59,55 @@ export async function forecastRemovedServer(
 
   const {answers} = await collectAnswers(servers, {
     kind: 'JSZ',
-    options: {...STREAMS, consumer: true, config: true},
+    options: {...WITH_STREAMS, consumer: true, config: true},
     select: {name},
     expect: 1,
   })
   const copies = answers.flatMap(listCopies)
-  const only = await poll(() => findOnlyCopies(servers, answers), {
+  // If other copies exist but are behind, they get one more chance to catch up.
+  const lostCopies = await poll(() => findLostCopies(servers, answers), {
     timeout: 0,
     minAttempts: 2,
     interval: CATCH_UP_MS,
-    until: (found) => !found.some(({hasOthers}) => hasOthers),
+    until: (found) => !found.some(({hasLaggingCopies}) => hasLaggingCopies),
   })
 
-  const lost = new Set(only.map(({title}) => title))
+  const lostTitles = new Set(lostCopies.map(({title}) => title))
   const forecasts = [
-    ...only.map(({title, hasOthers, state: {messages, consumer_count: positions}}) => ({
-      title,
-      stream: ALL_STREAMS,
-      loss: {messages, positions},
-      descriptions: [
-        `its only ${hasOthers ? 'complete copy' : 'copy'} is on ${name}, with ${counted(messages, 'message')}`,
-      ],
-    })),
+    ...lostCopies.map(
+      ({title, hasLaggingCopies, state: {messages, consumer_count: positions}}) => ({
+        title,
+        stream: ALL_STREAMS,
+        loss: {messages, positions},
+        descriptions: [
+          `its only ${hasLaggingCopies ? 'complete copy' : 'copy'} is on ${name}, with ${counted(messages, 'message')}`,
+        ],
+      }),
+    ),
     ...copies
-      .filter(({title}) => !lost.has(title))
+      .filter(({title}) => !lostTitles.has(title))
       .flatMap((copy) => [...forecastConsumers(copy, name), ...forecastNewReplica(copy)]),
   ]
   return {forecasts, isEmpty: answers.length > 0 && copies.length === 0}
 }
 
-/** The streams in the answers of one server whose last sequence no other server has reached. */
-async function findOnlyCopies(servers: Servers, own: ServerResponse[]) {
-  const {name, domain} = own[0]?.server ?? {}
-  const {answers} = await collectAnswers(servers, {kind: 'JSZ', options: STREAMS})
-  const others = answers.filter(({server}) => server.name !== name && server.domain === domain)
-  const byTitle = groupBy(others.flatMap(listCopies), ({title}) => title)
-  const isCopied = ({title, state}: Copy) =>
-    byTitle.get(title)?.some((other) => other.state.last_seq >= state.last_seq)
-  return own
+/**
+ * The copies on the removed server whose last sequence no other server of its domain has reached.
+ * With `hasLaggingCopies`, other servers have the stream, but are behind.
+ */
+async function findLostCopies(servers: Servers, removedAnswers: ServerResponse[]) {
+  const {name, domain} = removedAnswers[0]?.server ?? {}
+  const {answers} = await collectAnswers(servers, {kind: 'JSZ', options: WITH_STREAMS})
+  const remainingAnswers = answers.filter(
+    ({server}) => server.name !== name && server.domain === domain,
+  )
+  const remainingCopiesByTitle = groupBy(remainingAnswers.flatMap(listCopies), ({title}) => title)
+  const hasCompleteCopy = ({title, state}: Copy) =>
+    remainingCopiesByTitle.get(title)?.some((other) => other.state.last_seq >= state.last_seq)
+  return removedAnswers
     .flatMap(listCopies)
-    .filter((copy) => !isCopied(copy))
-    .map((copy) => ({...copy, hasOthers: byTitle.has(copy.title)}))
+    .filter((copy) => !hasCompleteCopy(copy))
+    .map((copy) => ({...copy, hasLaggingCopies: remainingCopiesByTitle.has(copy.title)}))
 }
 
 function forecastConsumers({title, consumer_detail: consumers}: Copy, server: string): Forecast[] {

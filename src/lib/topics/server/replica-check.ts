@@ -17,7 +17,7 @@ import {
 import {parseSeconds, sourceFlags} from '#core/system-api/flags.ts'
 import {describeUnchecked, requireAllServers, type Servers} from '#core/system-api/servers.ts'
 import {
-  type Compared,
+  type ComparedReplica,
   compareReplicas,
   type History,
   isInSync,
@@ -27,7 +27,7 @@ import {
 import {sampleReplicas} from './replica-samples.ts'
 import {type Replica, type ReplicaReport, readHealth} from './replicas.ts'
 
-const seconds = numberFlag(
+const secondsFlag = numberFlag(
   'DURATION',
   'a duration; give seconds, or a number with a unit, for example 500ms',
   parseSeconds,
@@ -41,7 +41,7 @@ export const checkFlags = {
   stdin: Flags.boolean({
     summary: 'Read the output of `nats server request jetstream --all --config` from stdin',
   }),
-  'read-timeout': seconds({summary: 'Time to wait for the servers, instead of --timeout'}),
+  'read-timeout': secondsFlag({summary: 'Time to wait for the servers, instead of --timeout'}),
   csv: Flags.boolean({summary: 'Print CSV'}),
   ...sourceFlags,
 }
@@ -59,8 +59,14 @@ type CheckKind<R extends Replica> = {
   read: (answer: ServerResponse) => ReplicaReport<R>[]
   /** Figures that must be equal on all servers, with their labels. */
   compared: {[figure: string]: string}
-  /** The cells are fields, figures or functions. */
-  columns: [head: string, cell: string | ((replica: R & Compared, figure: ReplicaFigure) => Cell)][]
+  /**
+   * A cell is a function or a name. A name is that of a field if the replica has one, such as
+   * `stream`, and otherwise that of a figure in its `state`, such as `last_seq`.
+   */
+  columns: [
+    head: string,
+    cell: string | ((replica: R & ComparedReplica, figure: ReplicaFigure) => Cell),
+  ][]
   table: TableOptions
 }
 
@@ -73,12 +79,13 @@ export const formatPeers = ({peers}: Replica) =>
     .map(({name, current, offline}) => `${name}(current=${current},offline=${offline})`)
     .join(' ')
 
-const STALE_FIGURES =
+const STALE_FIGURES_NOTE =
   'positions were not compared on servers before 2.10: a replica is in sync if its leader calls it current'
-const SINGLE_SAMPLE =
+const SINGLE_SAMPLE_HINT =
   'recorded responses also differ because of traffic; confirm this on the running servers'
 
-const hasProblem = (replica: Compared) => !isInSync(replica) && replica.status !== NOT_CHECKED
+const hasProblem = (replica: ComparedReplica) =>
+  !isInSync(replica) && replica.status !== NOT_CHECKED
 
 /** Base of the commands that compare replicas. */
 export abstract class ReplicaCheck extends NatsCommand {
@@ -91,7 +98,7 @@ export abstract class ReplicaCheck extends NatsCommand {
     kind: CheckKind<R>,
     flags: FlagValues<typeof checkFlags>,
     isWanted: (replica: R) => boolean,
-  ): Promise<(R & Compared)[]> {
+  ): Promise<(R & ComparedReplica)[]> {
     const {expected, 'read-timeout': timeout, 'raft-group': raftGroup, csv} = flags
     if (timeout !== undefined) this.globals.timeout = `${timeout}ms`
     const servers = flags.stdin ? recordedServers : await this.servers(flags)
@@ -103,22 +110,23 @@ export abstract class ReplicaCheck extends NatsCommand {
       return flags.monitor ? markUnchecked(group, answered) : group
     }
 
-    const {histories, answered, faults, lost, unchecked, absent} = await sampleReplicas(servers, {
-      read: (answer) => kind.read(answer).filter(isSelected),
-      expected,
-      needsAnother: (sample, names) =>
-        !isRecorded &&
-        compare([sample], names).some(
-          (replica) => names.has(replica.server) && hasProblem(replica),
-        ),
-    })
+    const {histories, answered, faults, laterFaults, unchecked, absentMembers} =
+      await sampleReplicas(servers, {
+        read: (answer) => kind.read(answer).filter(isSelected),
+        expected,
+        needsAnotherSample: (sample, answered) =>
+          !isRecorded &&
+          compare([sample], answered).some(
+            (replica) => answered.has(replica.server) && hasProblem(replica),
+          ),
+      })
     const getHealth = flags.health ? await readHealth(servers) : () => undefined
 
     const groups = histories
       .map((history) => compare(history, answered))
       .map((group) => group.map((replica) => ({...replica, health: getHealth(replica)})))
     const differing = groups.filter((group) => !group.every(isInSync))
-    const shown = (flags.unsynced ? differing : groups).flat() as (R & Compared)[]
+    const shown = (flags.unsynced ? differing : groups).flat() as (R & ComparedReplica)[]
 
     if (!csv) {
       this.log(`Servers: ${formatNumber(answered.size)}`)
@@ -130,42 +138,44 @@ export abstract class ReplicaCheck extends NatsCommand {
       this.log(`${kind.title}: ${formatNumber(groups.length)}`)
     }
 
-    const isEmpty = flags.unsynced && !csv && shown.length === 0
-    if (!isEmpty) this.log(() => render(kind, shown, flags))
+    const omitsTable = flags.unsynced && !csv && shown.length === 0
+    if (!omitsTable) this.log(() => render(kind, shown, flags))
 
     for (const warning of describeUnchecked(unchecked)) this.inform(warning)
-    if (histories.flat(2).some(({mayBeStale}) => mayBeStale)) this.inform(STALE_FIGURES)
+    if (histories.flat(2).some(({mayBeStale}) => mayBeStale)) this.inform(STALE_FIGURES_NOTE)
     requireAllServers(shown, faults, answered.size)
-    requireAllServers(shown, lost)
+    requireAllServers(shown, laterFaults)
 
-    const partial = groups.filter((group) =>
+    const partlyChecked = groups.filter((group) =>
       group.some(({status, server}) => status === NOT_CHECKED && !answered.has(server)),
     )
-    if (partial.length > 0) {
-      const message = `${formatNumber(partial.length)} of ${formatNumber(groups.length)} have replicas that were not checked`
+    if (partlyChecked.length > 0) {
+      const message = `${formatNumber(partlyChecked.length)} of ${formatNumber(groups.length)} have replicas that were not checked`
       throw new CliError(message, {exitCode: ExitCode.Partial, result: shown})
     }
-    if (differing.length === 0) requireAllServers(shown, absent, answered.size)
-    if (isEmpty) this.log(groups.length > 0 ? 'All replicas are in sync' : 'No replicas were found')
+    if (differing.length === 0) requireAllServers(shown, absentMembers, answered.size)
+    if (omitsTable) {
+      this.log(groups.length > 0 ? 'All replicas are in sync' : 'No replicas were found')
+    }
     if (differing.length === 0) return shown
 
     const message = `${formatNumber(differing.length)} of ${formatNumber(groups.length)} are out of sync`
-    const hint = isRecorded ? SINGLE_SAMPLE : undefined
+    const hint = isRecorded ? SINGLE_SAMPLE_HINT : undefined
     throw new CliError(message, {exitCode: ExitCode.Different, result: shown, hint})
   }
 }
 
 function render<R extends Replica>(
   {title, columns, table}: CheckKind<R>,
-  replicas: (R & Compared)[],
+  replicas: (R & ComparedReplica)[],
   {csv, health}: {csv?: boolean; health?: boolean},
 ) {
-  const all: typeof columns = health ? [...columns, ['Health', 'health']] : columns
-  const head = all.map(([name]) => name)
+  const shownColumns: typeof columns = health ? [...columns, ['Health', 'health']] : columns
+  const head = shownColumns.map(([name]) => name)
   const rows = replicas.map((replica) => {
     const figure: ReplicaFigure = (name) =>
       csv ? (replica.state?.[name] ?? '') : withDifference(replica, name)
-    return all.map(([, cell]) => {
+    return shownColumns.map(([, cell]) => {
       if (typeof cell === 'function') return cell(replica, figure)
       return cell in replica ? String(replica[cell as keyof R]) : figure(cell)
     })
@@ -182,7 +192,7 @@ function render<R extends Replica>(
 }
 
 /** Without thousands separators, as the Go client prints it: `9800 (-2%)`. */
-function withDifference({state, differences}: Compared, name: string): string {
+function withDifference({state, differences}: ComparedReplica, name: string): string {
   const value = state?.[name]
   if (value === undefined) return ''
   const difference = differences?.[name]
@@ -191,31 +201,31 @@ function withDifference({state, differences}: Compared, name: string): string {
     : `${value} (${difference > 0 ? '+' : ''}${difference}%)`
 }
 
-const MAX_RESPONSE = 2 ** 30
+const MAX_RESPONSE_BYTES = 2 ** 30
 
 /** Returns the responses on stdin, as `nats server request` prints them, for any request. */
 const recordedServers: Servers = {
   async ask({expect = 0}, read) {
     const faults: AnswerFault[] = []
-    let active = 0
-    for await (const texts of readObjects(openStdin(), MAX_RESPONSE)) {
+    let responseCount = 0
+    for await (const texts of readObjects(openStdin(), MAX_RESPONSE_BYTES)) {
       for (const text of texts) {
         const answer = readAnswer(text)
         if (isFault(answer)) faults.push(answer)
         else read(answer)
-        active++
+        responseCount++
       }
     }
 
-    if (active === 0) {
+    if (responseCount === 0) {
       throw new CliError('stdin has no responses', {
         hint: 'nats server request jetstream --all --config | nats …',
       })
     }
 
-    const missing = Array<AnswerFault>(Math.max(0, expect - active)).fill({
+    const missing = Array<AnswerFault>(Math.max(0, expect - responseCount)).fill({
       problem: 'it did not answer',
     })
-    return {faults: [...faults, ...missing], serverCount: active}
+    return {faults: [...faults, ...missing], serverCount: responseCount}
   },
 }

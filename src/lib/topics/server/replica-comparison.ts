@@ -1,7 +1,11 @@
+// Each replica of a stream or consumer is compared with a reference: the replica of the leader, or
+// the first one if no leader has reported. Traffic also makes figures differ, so a replica is judged
+// by its history of samples.
+
 import {compareValues, type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {Figures, Replica, ReplicaReport} from './replicas.ts'
 
-export type Compared = Replica & {
+export type ComparedReplica = Replica & {
   /** `IN SYNC`, or the problems. */
   status: string
   health?: string
@@ -11,7 +15,7 @@ export type Compared = Replica & {
 
 export const NOT_CHECKED = 'NOT CHECKED'
 
-export const isInSync = ({status, health = 'ok'}: Compared) =>
+export const isInSync = ({status, health = 'ok'}: ComparedReplica) =>
   status === 'IN SYNC' && health === 'ok'
 
 /** The replicas of one stream or consumer, from one request to all servers. */
@@ -34,26 +38,37 @@ export function groupReplicas(reports: ReplicaReport[]): Map<string, Sample> {
 }
 
 /**
- * Compares the replicas in the newest sample with that of the leader. Without a leader, the first
- * replica is used. Differences that the earlier samples explain do not count.
+ * Compares the replicas in the newest sample with the reference. Differences that the earlier
+ * samples explain do not count. A member of the group without a report is added as `MISSING`.
  *
  * @param labels of the figures that must be equal
  */
-export function compareReplicas(history: History, labels: {[figure: string]: string}): Compared[] {
+export function compareReplicas(
+  history: History,
+  labels: {[figure: string]: string},
+): ComparedReplica[] {
   const [sample] = history
-  const model = sample.find(({replica}) => replica.server === replica.leader) ?? sample[0]
+  const reference = sample.find(({replica}) => replica.server === replica.leader) ?? sample[0]
   const leaders = new Set(sample.map(({replica}) => replica.leader).filter(Boolean))
-  const members = new Set([...leaders, ...model.replica.peers.map(({name}) => name)])
-  const absent = [...members].filter((name) => !findReport(sample, name))
-  const isAlone =
-    absent.length > 0 && sample.every(({replica}) => replica.server === model.replica.server)
+  const members = new Set([...leaders, ...reference.replica.peers.map(({name}) => name)])
+  const missingServers = [...members].filter((name) => !findReport(sample, name))
+  const hasNothingToCompare =
+    missingServers.length > 0 &&
+    sample.every(({replica}) => replica.server === reference.replica.server)
 
-  const compare = ({replica, figures, irrelevant, mayBeStale}: ReplicaReport): Compared => {
-    const pairs = listPairs(history, replica.server, model.replica.server)
-    const isConfirmed = mayBeStale && pairs.some(({isCurrent}) => isCurrent)
+  const compare = ({
+    replica,
+    figures,
+    unreliableFigures,
+    mayBeStale,
+  }: ReplicaReport): ComparedReplica => {
+    const pairs = listPairs(history, replica.server, reference.replica.server)
+    const isTrustedAsCurrent = mayBeStale && pairs.some(({isCurrent}) => isCurrent)
     const differing = Object.keys(labels)
-      .filter((name) => !irrelevant.includes(name) || !model.irrelevant.includes(name))
-      .filter((name) => !isConfirmed && isLasting(name, pairs))
+      .filter(
+        (name) => !unreliableFigures.includes(name) || !reference.unreliableFigures.includes(name),
+      )
+      .filter((name) => !isTrustedAsCurrent && hasLastingDifference(name, pairs))
 
     const problems = [
       ...(replica.leader ? [] : ['NO LEADER']),
@@ -63,18 +78,18 @@ export function compareReplicas(history: History, labels: {[figure: string]: str
         : []),
     ]
 
-    const status = problems.join(', ') || (isAlone ? NOT_CHECKED : 'IN SYNC')
+    const status = problems.join(', ') || (hasNothingToCompare ? NOT_CHECKED : 'IN SYNC')
     if (differing.length === 0) return {...replica, status}
 
     const differences = differing.map((name) => [
       name,
-      difference(figures[name], model.figures[name]),
+      differenceInPercent(figures[name], reference.figures[name]),
     ])
     return {...replica, status, differences: Object.fromEntries(differences)}
   }
 
-  const missing = absent.map((name) => ({
-    ...model.replica,
+  const missing = missingServers.map((name) => ({
+    ...reference.replica,
     server: name,
     peers: [],
     state: undefined,
@@ -86,39 +101,43 @@ export function compareReplicas(history: History, labels: {[figure: string]: str
 const findReport = (sample: Sample, server: string) =>
   sample.find(({replica}) => replica.server === server)
 
-/** A replica and its leader in one sample. */
+/** The figures of a replica and of the reference in one sample. */
 type Pair = {
-  own: Figures
-  leading: Figures
-  /** According to the leader. */
+  replica: Figures
+  reference: Figures
+  /** Whether the reference reports the replica as current. */
   isCurrent: boolean
 }
 
-const listPairs = (history: History, server: string, leader: string): Pair[] =>
+/** The newest pair comes first. Samples that lack one of the two servers are skipped. */
+const listPairs = (history: History, server: string, referenceServer: string): Pair[] =>
   history.flatMap((sample) => {
-    const own = findReport(sample, server)
-    const leading = findReport(sample, leader)
-    if (!own || !leading) return []
+    const report = findReport(sample, server)
+    const reference = findReport(sample, referenceServer)
+    if (!report || !reference) return []
 
-    const isCurrent = leading.replica.peers.some(({name, current}) => name === server && current)
-    return [{own: own.figures, leading: leading.figures, isCurrent}]
+    const isCurrent = reference.replica.peers.some(({name, current}) => name === server && current)
+    return [{replica: report.figures, reference: reference.figures, isCurrent}]
   })
 
 /**
  * Whether a figure differs by more than traffic explains. Servers answer at different moments, so
  * the replicas of a busy stream may never have equal figures in one sample.
  */
-function isLasting(name: string, pairs: Pair[]): boolean {
-  if (pairs[0]?.own[name] === pairs[0]?.leading[name]) return false
+function hasLastingDifference(name: string, pairs: Pair[]): boolean {
+  if (pairs[0]?.replica[name] === pairs[0]?.reference[name]) return false
 
-  const own = findRange(pairs.map((pair) => pair.own[name]))
-  const leading = findRange(pairs.map((pair) => pair.leading[name]))
-  const gap = own.min > leading.max ? own.min - leading.max : leading.min - own.max
+  const replica = findRange(pairs.map((pair) => pair.replica[name]))
+  const reference = findRange(pairs.map((pair) => pair.reference[name]))
+  // The distance between the two ranges, which is 0 or negative if they overlap.
+  const gap =
+    replica.min > reference.max ? replica.min - reference.max : reference.min - replica.max
 
   // Sequences only grow, so a replica that keeps up reaches one that the other had before.
   if (name.endsWith('_seq')) return gap > 0
 
-  const variation = own.max - own.min + (leading.max - leading.min)
+  // Traffic moves a count up and down, which explains a gap as large as both ranges together.
+  const variation = replica.max - replica.min + (reference.max - reference.min)
   return gap > variation || hasFixedOffset(name, pairs)
 }
 
@@ -134,9 +153,10 @@ const MIN_EQUAL_OFFSETS = 4
 function hasFixedOffset(name: string, pairs: Pair[]): boolean {
   const offsets = pairs
     .filter(
-      ({own, leading}) => own.first_seq === leading.first_seq && own.last_seq === leading.last_seq,
+      ({replica, reference}) =>
+        replica.first_seq === reference.first_seq && replica.last_seq === reference.last_seq,
     )
-    .map(({own, leading}) => Number(own[name]) - Number(leading[name]))
+    .map(({replica, reference}) => Number(replica[name]) - Number(reference[name]))
   return (
     offsets.length >= MIN_EQUAL_OFFSETS &&
     offsets.every((offset) => offset !== 0 && offset === offsets[0])
@@ -144,14 +164,14 @@ function hasFixedOffset(name: string, pairs: Pair[]): boolean {
 }
 
 /** For monitoring ports: a replica on a server that was not asked is not missing. */
-export const markUnchecked = (group: Compared[], answered: Set<string>): Compared[] =>
+export const markUnchecked = (group: ComparedReplica[], answered: Set<string>): ComparedReplica[] =>
   group.map((replica) =>
     answered.has(replica.server) ? replica : {...replica, status: NOT_CHECKED},
   )
 
 /** In percent, with two decimals; 100 if the expected value is 0. */
-function difference(value: Integer = 0, expected: Integer = 0): number {
-  const own = Number(value)
-  const other = Number(expected)
-  return other === 0 ? 100 : Number(((100 * (own - other)) / other).toFixed(2))
+function differenceInPercent(value: Integer = 0, expected: Integer = 0): number {
+  const actual = Number(value)
+  const base = Number(expected)
+  return base === 0 ? 100 : Number(((100 * (actual - base)) / base).toFixed(2))
 }

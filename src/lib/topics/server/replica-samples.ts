@@ -21,25 +21,32 @@ type Options = {
   /** The number of servers. */
   expected?: number
   /** @param answered the names of the servers */
-  needsAnother: (sample: Sample, answered: Set<string>) => boolean
+  needsAnotherSample: (sample: Sample, answered: Set<string>) => boolean
 }
 
 /** Reads the replicas from all servers, and again for some seconds while they differ. */
-export async function sampleReplicas(servers: Servers, {read, expected, needsAnother}: Options) {
-  const {samples, answered, faults, unchecked, absent} = await readSamples(servers, read, expected)
+export async function sampleReplicas(
+  servers: Servers,
+  {read, expected, needsAnotherSample}: Options,
+) {
+  const {samples, answered, faults, unchecked, absentMembers} = await readSamples(
+    servers,
+    read,
+    expected,
+  )
   const histories = new Map<string, History>([...samples].map(([key, sample]) => [key, [sample]]))
-  let lost: AnswerFault[] = []
+  let laterFaults: AnswerFault[] = []
 
   for (const pause of PAUSES_MS) {
-    const suspects = [...histories].filter(([, [newest]]) => needsAnother(newest, answered))
+    const suspects = [...histories].filter(([, [newest]]) => needsAnotherSample(newest, answered))
     if (suspects.length === 0 || faults.some(mayBeTooLarge)) break
 
     await delay(pause)
     // Servers that did not answer the first request are not waited for.
     const later = await readSamples(servers, read, answered.size)
     // An incomplete sample does not show which streams and consumers were deleted.
-    if (later.faults.length > 0 && faults.length === 0) lost = later.faults
-    if (lost.length > 0 || [...answered].some((name) => !later.answered.has(name))) break
+    if (later.faults.length > 0 && faults.length === 0) laterFaults = later.faults
+    if (laterFaults.length > 0 || [...answered].some((name) => !later.answered.has(name))) break
 
     for (const [key, history] of suspects) {
       const sample = later.samples.get(key)
@@ -48,7 +55,14 @@ export async function sampleReplicas(servers: Servers, {read, expected, needsAno
     }
   }
 
-  return {histories: [...histories.values()], answered, faults, lost, unchecked, absent}
+  return {
+    histories: [...histories.values()],
+    answered,
+    faults,
+    laterFaults,
+    unchecked,
+    absentMembers,
+  }
 }
 
 async function readSamples(servers: Servers, read: Options['read'], expect?: number) {
@@ -67,6 +81,6 @@ async function readSamples(servers: Servers, read: Options['read'], expect?: num
     .map(({name}) => name.replace(/^Server name unknown.*peerID: (\w+)\)$/, 'peer $1'))
     .filter((name) => !answered.has(name))
   const length = Math.max(names.length, leaderless.cluster_size - answered.size)
-  const absent = Array.from({length}, (_, i) => ({server: names[i], problem: NO_ANSWER}))
-  return {...outcome, answered, absent, samples: groupReplicas(reports.flat())}
+  const absentMembers = Array.from({length}, (_, i) => ({server: names[i], problem: NO_ANSWER}))
+  return {...outcome, answered, absentMembers, samples: groupReplicas(reports.flat())}
 }

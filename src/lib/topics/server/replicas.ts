@@ -4,6 +4,7 @@ import type {ServerResponse} from '#core/system-api/answer.ts'
 import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 
+/** Counts and sequences of a replica by their names, such as `messages` or `last_seq`. */
 export type Figures = {[figure: string]: Integer}
 
 export type Replica = {
@@ -26,12 +27,18 @@ export type Replica = {
 /** What a server reports about one of its replicas. */
 export type ReplicaReport<R extends Replica = Replica> = {
   replica: R
-  /** Streams of different domains, or of servers outside a cluster, only share their name. */
+  /**
+   * The JetStream domain, or the id of a server outside a cluster. Streams with the same name in
+   * different scopes are not replicas of each other.
+   */
   scope: string
-  /** The state that all replicas have in common. */
+  /** The figures that are compared. Those that are shown are in `replica.state`. */
   figures: Figures
-  /** Figures that may differ between two replicas that both list them here. */
-  irrelevant: string[]
+  /**
+   * The names of figures that can differ although the replica is in sync. A comparison of two
+   * replicas skips a figure if both of them list it.
+   */
+  unreliableFigures: string[]
   /** Whether the server may report old figures for a replica that is up to date. */
   mayBeStale?: boolean
 }
@@ -95,7 +102,12 @@ export const streamReplicas = (answer: ServerResponse): ReplicaReport[] =>
     }
     const figures = {...state, consumer_count: countSharedConsumers(stream, place.server)}
     // A stream that never had a message begins at 0 or 1, depending on restarts.
-    return {replica, scope, figures, irrelevant: stream.state.last_seq === 0 ? ['first_seq'] : []}
+    return {
+      replica,
+      scope,
+      figures,
+      unreliableFigures: stream.state.last_seq === 0 ? ['first_seq'] : [],
+    }
   })
 
 /** Consumers with fewer replicas, such as those of watchers and mirrors, are only on some servers. */
@@ -141,8 +153,8 @@ export const consumerReplicas = (
       // A follower on server 2.9 reports the position that it had when it started or last led.
       const mayBeStale =
         replica.leader !== place.server && !serverHas(answer.server.ver, 'followersReportPosition')
-      const irrelevant = listIrrelevant(consumer, stream)
-      return {replica, scope, figures, irrelevant, mayBeStale}
+      const unreliableFigures = listUnreliableFigures(consumer, stream)
+      return {replica, scope, figures, unreliableFigures, mayBeStale}
     }),
   )
 
@@ -150,7 +162,7 @@ export const consumerReplicas = (
  * Only the leader moves a consumer past purged messages, and each server may choose the start of a
  * new consumer itself. The consumer sequences still show a replica that has missed something.
  */
-function listIrrelevant({delivered}: typeof CONSUMER, {state}: typeof STREAM): string[] {
+function listUnreliableFigures({delivered}: typeof CONSUMER, {state}: typeof STREAM): string[] {
   const mayBePurged = state.first_seq > 1 || state.num_deleted > 0
   if (mayBePurged) return ['delivered_stream_seq', 'ack_floor_stream_seq']
   return delivered.consumer_seq === 0 ? ['delivered_stream_seq'] : []
@@ -165,16 +177,16 @@ const HEALTH = {error: '', errors: [PROBLEM]}
  * its server, or `unknown`.
  */
 export async function readHealth(servers: Servers): Promise<(replica: Replica) => string> {
-  const known = new Map<string, typeof HEALTH>()
+  const healthByServer = new Map<string, typeof HEALTH>()
   await servers.ask({kind: 'HEALTHZ', options: {details: true}}, ({server, data}) => {
-    known.set(server.name, fitToModel(data, HEALTH))
+    healthByServer.set(server.name, fitToModel(data, HEALTH))
   })
 
   return ({server, account, stream, consumer = ''}) => {
-    const health = known.get(server)
+    const health = healthByServer.get(server)
     if (!health) return 'unknown'
 
-    const own = health.errors.filter(
+    const problems = health.errors.filter(
       (problem) =>
         ['', account].includes(problem.account) &&
         ['', stream].includes(problem.stream) &&
@@ -182,6 +194,6 @@ export async function readHealth(servers: Servers): Promise<(replica: Replica) =
     )
 
     // Servers before 2.11 only report their first problem.
-    return [...own.map(({error}) => error), health.error].filter(Boolean).join(', ') || 'ok'
+    return [...problems.map(({error}) => error), health.error].filter(Boolean).join(', ') || 'ok'
   }
 }

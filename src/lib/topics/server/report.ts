@@ -68,7 +68,7 @@ export type ServerReport<T = unknown> = {
 export abstract class ReportCommand extends NatsCommand {
   static override goClient: GoCompatibility = {successes: [ExitCode.Partial]}
 
-  /** The account as which the servers are asked. */
+  /** Whose view the report shows: that of the system account, of the user's account, or either. */
   protected readonly account: AskedAs = 'either'
 
   static override contradictions = [{csv: ['json', 'watch'], archive: ['watch']}]
@@ -85,6 +85,7 @@ export abstract class ReportCommand extends NatsCommand {
     create: (ask: AskForReport, unchecked: ReadonlySet<string>) => Promise<ServerReport<T>>,
   ) {
     const servers = await this.servers(flags, this.account)
+    // `notes` is for --watch, which shows missing servers with the warnings instead of failing.
     const round = async () => {
       const faults: AnswerFault[] = []
       const unchecked = new Set<string>()
@@ -93,8 +94,8 @@ export abstract class ReportCommand extends NatsCommand {
           {kind, options, select: selected(flags), expect: limit || undefined},
           read,
         )
-        const known = faults.map(({server}) => server)
-        faults.push(...outcome.faults.filter(({server}) => !known.includes(server)))
+        const serversWithFault = faults.map(({server}) => server)
+        faults.push(...outcome.faults.filter(({server}) => !serversWithFault.includes(server)))
         for (const name of outcome.unchecked ?? []) unchecked.add(name)
       }
 
@@ -103,8 +104,9 @@ export abstract class ReportCommand extends NatsCommand {
         ...(report.warnings ?? []).map(toWarning),
         ...describeUnchecked([...unchecked]).map((text) => ({text})),
       ]
-      const missing = faults.length > 0 ? [{text: `Not included: ${describeFaults(faults)}`}] : []
-      return {...report, warnings, faults, notes: [...warnings, ...missing]}
+      const faultNotes =
+        faults.length > 0 ? [{text: `Not included: ${describeFaults(faults)}`}] : []
+      return {...report, warnings, faults, notes: [...warnings, ...faultNotes]}
     }
 
     if (flags.watch !== undefined) {
@@ -127,7 +129,7 @@ export abstract class ReportCommand extends NatsCommand {
   }
 }
 
-type Value = Integer | string | boolean
+type CsvValue = Integer | string | boolean
 type Field<R> = keyof R & string
 
 /**
@@ -142,7 +144,7 @@ export type Columns<R> = {
 
 type Format = (value: unknown, row: object) => string
 
-const plain: Format = (value) => (isInteger(value) ? formatNumber(value) : String(value))
+const formatPlain: Format = (value) => (isInteger(value) ? formatNumber(value) : String(value))
 
 export type TableLayout<R> = {
   /** The last row; a text is shown as it is. */
@@ -153,8 +155,9 @@ export type TableLayout<R> = {
   hidden?: Field<R>[]
   /** Shown for undefined values, except in the totals (default ''). */
   unknown?: string
-  /** See TableOptions. */
+  /** Columns that may be shortened to fit the terminal, in this order. */
   shorten?: Field<R>[]
+  /** Columns that may be omitted if that is not enough, in this order. */
   drop?: Field<R>[]
 }
 
@@ -174,6 +177,7 @@ type RowReport<R> = Omit<TableLayout<R>, 'totals'> & {
   isData?: (row: R) => boolean
 }
 
+/** Returns the function that `ReportCommand.report` calls to create the report. */
 export const rowReport =
   <R extends object>({
     kind,
@@ -187,10 +191,13 @@ export const rowReport =
     ...layout
   }: RowReport<R>) =>
   async (ask: AskForReport): Promise<ServerReport<R[]>> => {
-    const all: R[] = []
-    await ask(kind, options, (answer) => all.push(...rowsOf(answer)))
-    const {text} = reportTable(title, columns, rank(all, order), {...layout, totals: totals?.(all)})
-    const result = rank(isData ? all.filter(isData) : all, order)
+    const allRows: R[] = []
+    await ask(kind, options, (answer) => allRows.push(...rowsOf(answer)))
+    const {text} = reportTable(title, columns, rank(allRows, order), {
+      ...layout,
+      totals: totals?.(allRows),
+    })
+    const result = rank(isData ? allRows.filter(isData) : allRows, order)
     return {text, csv: reportTable(title, columns, result).csv, result}
   }
 
@@ -205,57 +212,58 @@ export const reportTable = <R extends object>(
   csv: () =>
     renderCsv(
       Object.keys(columns),
-      rows.map((row) => Object.keys(columns).map((field) => row[field as Field<R>] as Value)),
+      rows.map((row) => Object.keys(columns).map((field) => row[field as Field<R>] as CsvValue)),
     ),
 })
 
 function renderRows<R extends object>(
   title: string,
-  all: Columns<R>,
+  allColumns: Columns<R>,
   rows: R[],
   options: TableLayout<R>,
 ): Text {
   const {totals, grouped = [], hidden = [], unknown = '', shorten = [], drop = []} = options
-  const shown = (Object.entries(all) as [Field<R>, string | [string, Format]][]).filter(
+  const shown = (Object.entries(allColumns) as [Field<R>, string | [string, Format]][]).filter(
     ([field]) => !hidden.includes(field),
   )
   const columns = shown.map(([field, column]) => {
-    const [head, show] = typeof column === 'string' ? [column, plain] : column
+    const [head, show] = typeof column === 'string' ? [column, formatPlain] : column
     return {head, field, show}
   })
 
-  const cell = (row: object, field: string, show: Format, missing: string): Cell => {
+  const formatCell = (row: object, field: string, show: Format, ifUndefined: string): Cell => {
     const value = (row as {[field: string]: unknown})[field]
-    return value === undefined ? missing : show(value, row)
+    return value === undefined ? ifUndefined : show(value, row)
   }
 
-  const cells = (row: R, above: R | undefined) => {
+  const formatRow = (row: R, above: R | undefined) => {
     const first = above ? grouped.findIndex((field) => row[field] !== above[field]) : 0
     const repeated = first < 0 ? grouped : grouped.slice(0, first)
     return columns.map(({field, show}) =>
-      repeated.includes(field) ? '' : cell(row, field, show, unknown),
+      repeated.includes(field) ? '' : formatCell(row, field, show, unknown),
     )
   }
 
-  const titles = (fields: Field<R>[]) =>
+  const titlesOf = (fields: Field<R>[]) =>
     fields.flatMap((field) => columns.find((column) => column.field === field)?.head ?? [])
 
   return renderTable(
     title,
     columns.map(({head}) => head),
-    rows.map((row, i) => cells(row, rows[i - 1])),
+    rows.map((row, i) => formatRow(row, rows[i - 1])),
     {
       totals:
         totals &&
         columns.map(({field, show}) =>
-          cell(totals, field, typeof totals[field] === 'string' ? String : show, ''),
+          formatCell(totals, field, typeof totals[field] === 'string' ? String : show, ''),
         ),
-      shorten: titles(shorten),
-      drop: titles(drop),
+      shorten: titlesOf(shorten),
+      drop: titlesOf(drop),
     },
   )
 }
 
+/** The total of each of these fields over all rows. */
 export const sum = <R, F extends keyof R>(rows: (R & {[field in F]: Integer})[], fields: F[]) =>
   Object.fromEntries(
     fields.map((field) => [
@@ -269,7 +277,7 @@ export const address = (host: string, port: number): string =>
   host === '' ? '' : `${host.includes(':') ? `[${host}]` : host}:${port}`
 
 /** Nanoseconds between two RFC 3339 times; 0 if one is missing. */
-export function between(start: unknown, end: unknown): number {
+export function nanosecondsBetween(start: unknown, end: unknown): number {
   const elapsed = Date.parse(String(end)) - Date.parse(String(start))
   return elapsed > 0 ? elapsed * 1e6 : 0
 }
@@ -277,9 +285,11 @@ export function between(start: unknown, end: unknown): number {
 /** Nanoseconds of a duration such as `45.5µs`; 0 for any other text. */
 export const toNanoseconds = (text: string): Integer => parseNanoseconds(text) ?? 0
 
-export const distinct = (names: string[]): string => String(new Set(names.filter(Boolean)).size)
+/** The number of different names, not counting the empty one. */
+export const formatDistinctCount = (names: string[]): string =>
+  String(new Set(names.filter(Boolean)).size)
 
-const MAX_BAR = 30
+const MAX_BAR_WIDTH = 30
 
 /** Base of the commands that show one figure of each server as a bar. */
 export abstract class UsageReport extends ReportCommand {
@@ -305,7 +315,7 @@ export abstract class UsageReport extends ReportCommand {
       const max = maxOfList(rows.map(({value}) => value))
       const width = maxOfList(rows.map(({server}) => textWidth(server)))
       const bars = rows.map(({server, value}) => {
-        const length = max > 0 ? Math.round((MAX_BAR * value) / max) : 0
+        const length = max > 0 ? Math.round((MAX_BAR_WIDTH * value) / max) : 0
         return `  ${pad(server, width, true)}: ${'█'.repeat(length) || '▏'} (${show(value)})`
       })
       const csvRows = rows.map(({server, value}) => ({server, [field]: value}))

@@ -2,7 +2,7 @@ import {resolve} from 'node:path'
 import {type Context, contextToText, emptyContext} from '#core/connection/context-store/context.ts'
 import {generatePassword, hashPassword} from './password.ts'
 
-export type Choices = {
+export type TemplateChoices = {
   name: string
   folder: string
   /** Paths of the server's certificate and key, and of the CA certificate for clients. */
@@ -15,13 +15,14 @@ export type TemplateServer = {name: string; host: string; port: number}
 
 export type TemplateServers = [TemplateServer, ...TemplateServer[]]
 
+/** The content of each file, by its name. */
 type Files = Record<string, string>
 
 type Template = {
   summary: string
   /** The suffix of each server's name. */
   servers: [string, ...string[]]
-  create(servers: TemplateServers, choices: Choices): Promise<Files>
+  create(servers: TemplateServers, choices: TemplateChoices): Promise<Files>
 }
 
 export type TemplateName = 'development' | 'cluster' | 'leafnode' | 'operator' | 'callout' | 'tls'
@@ -35,16 +36,16 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'One server with JetStream, without login on the local machine',
     servers: [''],
     async create([server], choices) {
-      const {accounts, contexts} = await users(formatUrl(server), choices)
-      const open = isLocal(server.host) ? 'no_auth_user: app\n' : ''
-      return {[`${server.name}.conf`]: basics(server) + accounts + open, ...contexts}
+      const {accounts, contexts} = await createAccounts(formatUrl(server), choices)
+      const noAuthUser = isLocal(server.host) ? 'no_auth_user: app\n' : ''
+      return {[`${server.name}.conf`]: basics(server) + accounts + noAuthUser, ...contexts}
     },
   },
   cluster: {
     summary: 'Three servers that form a cluster with JetStream',
     servers: ['-1', '-2', '-3'],
     async create(servers, choices) {
-      const {accounts, contexts} = await users(servers.map(formatUrl).join(','), choices)
+      const {accounts, contexts} = await createAccounts(servers.map(formatUrl).join(','), choices)
       const login = {user: 'route', password: generatePassword()}
       const routes = servers.map(
         ({host, port}) => `"nats://${login.user}:${login.password}@${host}:${port + 2000}"`,
@@ -53,7 +54,7 @@ export const templates: Record<TemplateName, Template> = {
       const files = servers.map((server) => {
         const cluster = `cluster {
   name: "${choices.name}"
-  listen: "${listenOn(server.host)}:${server.port + 2000}"
+  listen: "${toListenHost(server.host)}:${server.port + 2000}"
   authorization { user: ${login.user}, password: "${login.password}" }
   routes: [
     ${routes.join('\n    ')}
@@ -71,11 +72,11 @@ export const templates: Record<TemplateName, Template> = {
     async create([hub, leaf], choices) {
       if (!leaf) throw new Error('the template leafnode needs two servers')
 
-      const {accounts, contexts, context} = await users(formatUrl(leaf), choices)
+      const {accounts, contexts, context} = await createAccounts(formatUrl(leaf), choices)
       const password = generatePassword()
       const port = hub.port + 3200
       const listener = `leafnodes {
-  listen: "${listenOn(hub.host)}:${port}"
+  listen: "${toListenHost(hub.host)}:${port}"
   authorization { user: leaf, password: "${password}", account: APP }
 }
 `
@@ -123,7 +124,7 @@ export const templates: Record<TemplateName, Template> = {
       const issuer = newKey('account')
       const password = generatePassword()
       const service = `  AUTH {\n    users: [{user: auth, password: "${await hashPassword(password, 4)}"}]\n  }\n`
-      const {accounts, contexts} = await users(formatUrl(server), choices, service)
+      const {accounts, contexts} = await createAccounts(formatUrl(server), choices, service)
       const callout = `
 authorization {
   auth_callout {
@@ -148,7 +149,10 @@ authorization {
     summary: 'One server with JetStream and TLS, for an existing certificate',
     servers: [''],
     async create([server], choices) {
-      const {accounts, contexts} = await users(formatUrl(server).replace('nats:', 'tls:'), choices)
+      const {accounts, contexts} = await createAccounts(
+        formatUrl(server).replace('nats:', 'tls:'),
+        choices,
+      )
       const tls = `tls {
   cert_file: ${JSON.stringify(resolve(choices.cert!))}
   key_file: ${JSON.stringify(resolve(choices.key!))}
@@ -167,12 +171,12 @@ const isLocal = (host: string) => /^(localhost|127\..*)$/.test(host)
  * Listens on all interfaces unless the host is local: its public name may not belong to an
  * interface.
  */
-const listenOn = (host: string) => (isLocal(host) ? host : '0.0.0.0')
+const toListenHost = (host: string) => (isLocal(host) ? host : '0.0.0.0')
 
 /** The first part of each configuration. */
 export function basics({name, host, port}: TemplateServer, domain?: string): string {
   return `server_name: "${name}"
-listen: "${listenOn(host)}:${port}"
+listen: "${toListenHost(host)}:${port}"
 
 jetstream {
   store_dir: "./data/${name}"${domain ? `\n  domain: ${domain}` : ''}
@@ -184,9 +188,9 @@ jetstream {
 /**
  * The accounts APP and SYS with a user each, and contexts for them.
  *
- * @param more the configuration of further accounts
+ * @param moreAccounts the configuration of further accounts
  */
-async function users(url: string, {ca}: Choices, more = '') {
+async function createAccounts(url: string, {ca}: TemplateChoices, moreAccounts = '') {
   const passwords = {app: generatePassword(), sys: generatePassword()}
   // For these long random passwords, a higher cost would only slow down logins.
   const [app, sys] = await Promise.all([
@@ -196,7 +200,7 @@ async function users(url: string, {ca}: Choices, more = '') {
 
   const accounts = `# Hashes for more users: nats server passwd
 accounts {
-${more}  APP {
+${moreAccounts}  APP {
     jetstream: enabled
     users: [{user: app, password: "${app}"}]
   }

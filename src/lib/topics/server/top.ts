@@ -60,32 +60,36 @@ export type TopReading = {
 type TopSource = {
   find(wanted: string): Promise<ServerInfo>
   ask(question: ServerQuestion & {server: ServerInfo}, maxWait: number): Promise<ServerResponse>
-  noteSilence?(): void
+  /** Is called after a failed reading, to detect a connection that is stuck. */
+  checkConnection?(): void
 }
 
+/** Asks through the system account. */
 export function createSystemSource(
   servers: Servers,
   nc: NatsConnection,
   timeout: number,
 ): TopSource {
-  const lost = new Set<string>()
+  const tooLargeEntries = new Set<string>()
   return {
     find: (wanted) => findServer(servers, wanted),
     async ask(question, maxWait) {
       const send = (options?: object) =>
         requestByIdOrThrow(nc, question.server, {...question, options}, Math.min(timeout, maxWait))
-      const details = DetailReader.createIfNeeded(nc, question, lost)
+      // The subscriptions of connections can be too large for one response. If they are wanted, the
+      // first request leaves them out, and `fetchDetails` adds them.
+      const details = DetailReader.createIfNeeded(nc, question, tooLargeEntries)
       const first = await send((details?.outlineQuestion ?? question).options)
       const answer =
         details && !isFault(first) ? await details.fetchDetails(first, {}, send) : first
       if (isFault(answer)) throw noUsableAnswer([answer])
       return answer
     },
-    noteSilence: () => checkLiveness(nc),
+    checkConnection: () => checkLiveness(nc),
   }
 }
 
-/** @param servers those of --monitor */
+/** Asks the monitoring ports of --monitor. */
 export const createPortSource = (servers: Servers): TopSource => ({
   find: async (wanted) =>
     (await askOne(servers, {kind: 'VARZ', select: byNameOrId(wanted)})).server,
@@ -106,20 +110,21 @@ export function createTopReader(
   findNewName: (name: string) => Promise<string>,
 ) {
   let name = wanted
-  let found: ServerInfo | undefined
-  let last: TopReading | undefined
+  // Undefined until the server is found, and again after a failure: a restart changes its id.
+  let target: ServerInfo | undefined
+  // The last successful reading; undefined before the first.
+  let lastReading: TopReading | undefined
   let respondedAt = 0
 
   return async (options: object): Promise<TopReading> => {
     try {
-      // The id changes with a restart.
-      found ??= await source.find(last ? await findNewName(name) : name)
-      name = found.name
+      target ??= await source.find(lastReading ? await findNewName(name) : name)
+      name = target.name
 
-      const maxWait = last ? MAX_WAIT_MS : Infinity
+      const maxWait = lastReading ? MAX_WAIT_MS : Infinity
       const [varz, connz] = await allInOrder([
-        source.ask({kind: 'VARZ', server: found}, maxWait),
-        source.ask({kind: 'CONNZ', server: found, options}, maxWait),
+        source.ask({kind: 'VARZ', server: target}, maxWait),
+        source.ask({kind: 'CONNZ', server: target, options}, maxWait),
       ])
       const server = pickModelFields(varz.data, SERVER)
       const list = fitToModel(connz.data, {total: 0 as Integer, connections: [{}]})
@@ -129,20 +134,21 @@ export function createTopReader(
       const {time} = varz.server
       respondedAt = performance.now()
 
-      last = {
+      lastReading = {
         time,
         server,
-        rates: last && computeRates(server, last, time),
+        rates: lastReading && computeRates(server, lastReading, time),
         total: list.total,
         connections,
       }
-      return last
+      return lastReading
     } catch (error) {
-      if (!last) throw error
-      found = undefined
-      source.noteSilence?.()
-      const connections = performance.now() - respondedAt < MAX_AGE_MS ? last.connections : []
-      return {...last, connections, rates: undefined, problem: describeSilence(respondedAt)}
+      if (!lastReading) throw error
+      target = undefined
+      source.checkConnection?.()
+      const connections =
+        performance.now() - respondedAt < MAX_AGE_MS ? lastReading.connections : []
+      return {...lastReading, connections, rates: undefined, problem: describeSilence(respondedAt)}
     }
   }
 }
@@ -234,7 +240,7 @@ export function renderTop(
 ): Span {
   const {count, size} = view.raw
     ? {count: String, size: String}
-    : {count: thousands, size: kibibytes}
+    : {count: abbreviateCount, size: abbreviateSize}
   const traffic = (msgs: Integer, bytes: Integer, rate?: {msgs: number; bytes: number}) =>
     `Msgs: ${count(msgs)}  Bytes: ${size(bytes)}  ` +
     `Msgs/Sec: ${rate?.msgs.toFixed(1) ?? '-'}  Bytes/Sec: ${rate ? size(Math.round(rate.bytes)) : '-'}`
@@ -290,7 +296,7 @@ const toRows = (
   ])
 
 /** `94.1K`, or `941`. */
-const short = (base: number, units: string) => (value: Integer) => {
+const abbreviateWith = (base: number, units: string) => (value: Integer) => {
   const power = Math.min(
     units.length,
     Math.floor(Math.log(Math.max(1, Number(value))) / Math.log(base)),
@@ -299,8 +305,8 @@ const short = (base: number, units: string) => (value: Integer) => {
     ? String(value)
     : `${(Number(value) / base ** power).toFixed(1)}${units[power - 1]}`
 }
-const thousands = short(1000, 'KMBT')
-const kibibytes = short(1024, 'KMGT')
+const abbreviateCount = abbreviateWith(1000, 'KMBT')
+const abbreviateSize = abbreviateWith(1024, 'KMGT')
 
 /** Do not delay the table for slow lookups: their names appear in a later round. */
 const LOOKUP_WAIT_MS = 1000

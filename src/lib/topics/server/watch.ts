@@ -22,11 +22,10 @@ export const {interval} = withDefaultsInHelp(
   {interval: '2s'},
 )
 
-/** @param first the order without --sort */
-export const activityFlags = <T>(orders: WatchOrders<T>, first: string) => ({
+export const activityFlags = <T>(orders: WatchOrders<T>, defaultSort: string) => ({
   sort: Flags.string({
     options: Object.keys(orders),
-    default: first,
+    default: defaultSort,
     summary: 'Order of the rows, largest first',
   }),
   number: countFlag({
@@ -98,13 +97,13 @@ export const totalTraffic = (values: WatchedTraffic[]): WatchedTraffic => ({
 /** A table with as many rows as fit the window, followed by the missing servers. */
 export function renderActivity<R extends {name: string}>(
   what: 'Server' | 'Account',
-  [order]: [title: string, unknown],
+  [orderTitle]: [title: string, unknown],
   columns: Columns<R>,
   rows: R[],
   {missing, ...layout}: TableLayout<R> & {missing: AnswerFault[]},
 ): Text {
   const shown = isOutputTerminal() ? rows.slice(0, Math.max(1, windowRows() - FRAME_LINES)) : rows
-  const title = `Top ${shown.length} ${what} activity by ${order} at ${dateTime(new Date())}`
+  const title = `Top ${shown.length} ${what} activity by ${orderTitle} at ${dateTime(new Date())}`
   const table = reportTable(title, columns, shown, {
     ...layout,
     unknown: '-',
@@ -133,7 +132,7 @@ export type ServerSample<T> = {
   server: string
   now: T
   before: T | undefined
-  /** By the server's clock, in milliseconds. */
+  /** Milliseconds between the two by the server's clock; 0 after the first response. */
   elapsed: number
 }
 
@@ -142,11 +141,12 @@ export class Poller<T> {
   private readonly servers: Servers
   private readonly question: ServerQuestion
   private readonly read: (answer: ServerResponse) => T
-  private readonly known = new Map<
+  private readonly sampleByName = new Map<
     string,
     ServerSample<T> & {id: string; time: number; respondedAt: number}
   >()
-  private restarts = 0
+  /** How often a server has answered with a new id, since the first round. */
+  private restartCount = 0
 
   /** @param read extracts the data to keep */
   constructor(servers: Servers, question: ServerQuestion, read: (answer: ServerResponse) => T) {
@@ -164,41 +164,45 @@ export class Poller<T> {
     const started = performance.now()
     const faults = await this.ask()
     const now = performance.now()
-    const all = [...this.known.values()]
+    const all = [...this.sampleByName.values()]
     const silent = all
       .filter(({respondedAt}) => respondedAt < started)
       .map(({server, respondedAt}) => ({server, problem: describeSilence(respondedAt)}))
-    const named = faults.filter(({server}) => server !== undefined && !this.known.has(server))
+    const neverAnswered = faults.filter(
+      ({server}) => server !== undefined && !this.sampleByName.has(server),
+    )
 
-    // Faults without a name include the silent servers, and the earlier ids of restarted ones.
+    // Servers count each other by id, so a fault without a name can stand for a silent server, or for
+    // the earlier id of a restarted one. One such fault is dropped for each of these.
     const unnamed = faults
       .filter(({server}) => server === undefined)
-      .slice(silent.length + this.restarts)
+      .slice(silent.length + this.restartCount)
     return {
       samples: all.filter(({respondedAt}) => now - respondedAt < MAX_AGE_MS),
-      missing: [...silent, ...named, ...unnamed],
+      missing: [...silent, ...neverAnswered, ...unnamed],
     }
   }
 
+  /** Once any server has answered, a request that fails as a whole returns no faults. */
   private async ask(): Promise<AnswerFault[]> {
     try {
-      return (await this.servers.ask(this.question, (answer) => this.take(answer))).faults
+      return (await this.servers.ask(this.question, (answer) => this.recordAnswer(answer))).faults
     } catch (error) {
-      if (this.known.size === 0 || !(error instanceof CliError)) throw error
+      if (this.sampleByName.size === 0 || !(error instanceof CliError)) throw error
       return []
     }
   }
 
-  private take(answer: ServerResponse): void {
+  private recordAnswer(answer: ServerResponse): void {
     const {name, id} = answer.server
     const server = name || id
     const time = Date.parse(answer.server.time)
-    const last = this.known.get(server)
-    if (last && last.id !== id) this.restarts++
+    const last = this.sampleByName.get(server)
+    if (last && last.id !== id) this.restartCount++
     const elapsed = last ? time - last.time : 0
     const respondedAt = performance.now()
 
-    this.known.set(server, {
+    this.sampleByName.set(server, {
       id,
       server,
       now: this.read(answer),
@@ -210,26 +214,26 @@ export class Poller<T> {
   }
 }
 
-/** The period of request counts is divided into this many parts. */
-const PARTS = 60
+/** The period of request counts is divided into this many time slots. */
+const SLOT_COUNT = 60
 
 export type ApiRequest = {account: string; request: string}
 
 /** Counts requests by account and subject over a sliding period. */
 export class RequestCounts {
-  private readonly part: number
-  /** The counts of each part of the period, by account and request. */
-  private readonly parts = new Map<number, Map<string, number>>()
+  private readonly slotMs: number
+  /** The counts of each slot, by its number and then by `ACCOUNT REQUEST`. */
+  private readonly countsBySlot = new Map<number, Map<string, number>>()
 
   /** @param period in milliseconds */
   constructor(period: number) {
-    this.part = period / PARTS
+    this.slotMs = period / SLOT_COUNT
   }
 
   add({account, request}: ApiRequest, now = performance.now()): void {
-    const at = Math.floor(now / this.part)
-    const counts = this.parts.get(at) ?? new Map<string, number>()
-    this.parts.set(at, counts)
+    const slot = Math.floor(now / this.slotMs)
+    const counts = this.countsBySlot.get(slot) ?? new Map<string, number>()
+    this.countsBySlot.set(slot, counts)
     const key = `${account} ${request}`
     counts.set(key, (counts.get(key) ?? 0) + 1)
   }
@@ -237,17 +241,17 @@ export class RequestCounts {
   /** The most frequent requests first, then by account and request. */
   list(now = performance.now()): (ApiRequest & {requests: number})[] {
     const sums = new Map<string, number>()
-    for (const [at, counts] of this.parts) {
-      if (at <= Math.floor(now / this.part) - PARTS) this.parts.delete(at)
+    for (const [slot, counts] of this.countsBySlot) {
+      if (slot <= Math.floor(now / this.slotMs) - SLOT_COUNT) this.countsBySlot.delete(slot)
       else for (const [key, count] of counts) sums.set(key, (sums.get(key) ?? 0) + count)
     }
 
     return [...sums]
-      .sort(([a, most], [b, more]) => more - most || (a < b ? -1 : 1))
+      .sort(([keyA, countA], [keyB, countB]) => countB - countA || (keyA < keyB ? -1 : 1))
       .map(([key, requests]) => {
         // Only the account may contain spaces.
-        const at = key.lastIndexOf(' ')
-        return {account: key.slice(0, at), request: key.slice(at + 1), requests}
+        const space = key.lastIndexOf(' ')
+        return {account: key.slice(0, space), request: key.slice(space + 1), requests}
       })
   }
 }

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {readAnswer, type ServerResponse} from '#core/system-api/answer.ts'
-import {planConnectionBalance, type ServerLoad} from '#topics/server/balance.ts'
+import {planClusters, type ServerLoad} from '#topics/server/balance.ts'
 
 /** A server with connections 0, 1, …; the first is idle longest. */
 function load(name: string, cluster: string, count: number): ServerLoad {
@@ -13,8 +13,8 @@ function load(name: string, cluster: string, count: number): ServerLoad {
 }
 
 const closed = (loads: ServerLoad[], elapsed?: number) =>
-  planConnectionBalance(loads, elapsed).flatMap(({servers}) =>
-    servers.map(({close}) => close.length),
+  planClusters(loads, elapsed).flatMap(({servers}) =>
+    servers.map(({cidsToClose}) => cidsToClose.length),
   )
 
 test.each([
@@ -28,6 +28,6 @@ test.each([
 
 test('closes reconnected clients first, then those idle longest', () => {
   const loads = [load('a', 'C', 4), load('b', 'C', 0)]
-  expect(planConnectionBalance(loads)[0]!.servers[0]!.close).toEqual([0, 1])
-  expect(planConnectionBalance(loads, 998)[0]!.servers[0]!.close).toEqual([3, 0])
+  expect(planClusters(loads)[0]!.servers[0]!.cidsToClose).toEqual([0, 1])
+  expect(planClusters(loads, 998)[0]!.servers[0]!.cidsToClose).toEqual([3, 0])
 })

@@ -19,7 +19,7 @@ const replica = (
   },
   scope: '',
   figures: {last},
-  irrelevant: [],
+  unreliableFigures: [],
 })
 
 /** The status on each server. */
