@@ -90,6 +90,11 @@ describe('connections', () => {
     expect((await report('accounts APP --top 1')).stdout).toMatch(
       /Top 1 Connections out of 1,1\d\d by subs/,
     )
+
+    for (const {server, connection_info} of await json('accounts')) {
+      const ids = connection_info.map(({server}: {server: {id: string}}) => server.id)
+      expect(server.map(({id}: {id: string}) => id)).toEqual([...new Set(ids)])
+    }
   })
 })
 

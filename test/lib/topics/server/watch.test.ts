@@ -1,5 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {nameApiRequest, RequestCounts} from '#topics/server/watch.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import type {Servers} from '#core/system-api/servers.ts'
+import {nameApiRequest, Poller, RequestCounts} from '#topics/server/watch.ts'
 
 describe('names of API requests', () => {
   const all = {consumers: true, compact: true}
@@ -40,4 +42,16 @@ test('counts requests over a sliding period', () => {
     {...list, requests: 1},
   ])
   expect(counts.list(91_000)).toEqual([])
+})
+
+test('the earlier id of a restarted server is not a missing server', async () => {
+  const ids = ['before', 'after']
+  const ask: Servers['ask'] = async (_, read) => {
+    const id = ids.shift()
+    read({server: {name: 'N1', id}} as ServerResponse)
+    return {faults: id === 'after' ? [{problem: 'first'}, {problem: 'second'}] : [], serverCount: 0}
+  }
+  const poller = new Poller({ask}, {kind: 'STATSZ'}, () => 0)
+  await poller.next()
+  expect((await poller.next()).missing).toHaveLength(1)
 })
