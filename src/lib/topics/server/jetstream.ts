@@ -63,35 +63,29 @@ export type JetStreamUsage = {
 const readQuorum = ({quorum_needed: needed, cluster_size: size}: typeof META): number =>
   needed || (size > 0 ? Math.floor(size / 2) + 1 : 0)
 
+/** The usage of the one account that was requested. It is 0 on a server without that account. */
+function sumAccountUsage(accounts: (typeof JSZ)['account_details']) {
+  const states = accounts.flatMap(({stream_detail}) => stream_detail.map(({state}) => state))
+  const {messages, bytes, consumer_count} = sum(states, ['messages', 'bytes', 'consumer_count'])
+  const {memory, storage, api} = accounts[0] ?? USAGE
+  return {streams: states.length, consumers: consumer_count, messages, bytes, memory, storage, api}
+}
+
 function readUsage(
   {name, cluster, domain}: ServerInfo,
   data: typeof JSZ,
   account: string | undefined,
 ): JetStreamUsage {
-  const {meta_cluster: meta, account_details: accounts, ...own} = data
-  const states = accounts.flatMap(({stream_detail}) => stream_detail.map(({state}) => state))
-  const {consumer_count: consumers, ...totals} = sum(states, [
-    'messages',
-    'bytes',
-    'consumer_count',
-  ])
-
-  const accountFigures = {
-    ...(accounts[0] ?? USAGE),
-    streams: states.length as Integer,
-    consumers,
-    ...totals,
-  }
-
-  const usage = account === undefined ? own : accountFigures
-  const {streams, messages, bytes, memory, storage, api} = usage
+  const meta = data.meta_cluster
+  const {streams, consumers, messages, bytes, memory, storage, api} =
+    account === undefined ? data : sumAccountUsage(data.account_details)
   return {
     server: name,
     cluster,
     domain,
     leader: meta.leader === name,
     streams,
-    consumers: usage.consumers,
+    consumers,
     messages,
     bytes,
     memory,
@@ -173,6 +167,28 @@ function readMetaState(meta: typeof META, server: string): MetaState {
 /** Number of streams and consumers that a server leads. */
 type LeaderCount = {server: string; cluster: string; streams: number; consumers: number}
 
+/** Adds the streams and consumers in one response that its server leads. */
+function addLeaders(countsById: Map<string, LeaderCount>, server: ServerInfo, data: typeof JSZ) {
+  const {id, name, cluster} = server
+  const streams = data.account_details.flatMap(({stream_detail}) => stream_detail)
+  // A server outside a cluster has no groups, and leads all its streams.
+  const isLed = (group: {cluster: typeof GROUP}) =>
+    group.cluster.name === '' || group.cluster.leader === name
+
+  const count = countsById.get(id) ?? {server: name, cluster, streams: 0, consumers: 0}
+  count.streams += streams.filter(isLed).length
+  count.consumers += streams.flatMap(({consumer_detail}) => consumer_detail).filter(isLed).length
+  countsById.set(id, count)
+}
+
+/** Counts a server for its meta group. The group is described by its leader, or its first server. */
+function addToMetaGroup(groups: Map<string, MetaState>, server: ServerInfo, meta: typeof META) {
+  const earlier = groups.get(meta.leader)
+  const isLeader = meta.leader === server.name
+  const state = earlier && !isLeader ? earlier : readMetaState(meta, server.name)
+  groups.set(meta.leader, {...state, answered: (earlier?.answered ?? 0) + 1})
+}
+
 /**
  * Asks servers for their usage, their meta groups, and the streams and consumers that they lead.
  *
@@ -184,38 +200,26 @@ export async function askJetStream(
   account: string | undefined,
 ) {
   const usage: JetStreamUsage[] = []
-  const byLeader = new Map<string, MetaState>()
-  const byId = new Map<string, LeaderCount>()
+  const metaGroups = new Map<string, MetaState>()
+  const leaderCounts = new Map<string, LeaderCount>()
 
-  // A server with many accounts sends several responses.
-  await ask('JSZ', options, ({server, data: given}) => {
-    const data = fitToModel(given, JSZ)
-    const {meta_cluster: meta, account_details: accounts, disabled} = data
-    const streams = accounts.flatMap(({stream_detail}) => stream_detail)
-    const {name, cluster} = server
+  await ask('JSZ', options, (answer) => {
+    const {server} = answer
+    const data = fitToModel(answer.data, JSZ)
+    addLeaders(leaderCounts, server, data)
 
-    // A server outside a cluster has no groups, and leads all its streams.
-    const isLed = (group: {cluster: typeof GROUP}) =>
-      group.cluster.name === '' || group.cluster.leader === name
-    const led = byId.get(server.id) ?? {server: name, cluster, streams: 0, consumers: 0}
-    led.streams += streams.filter(isLed).length
-    led.consumers += streams.flatMap(({consumer_detail}) => consumer_detail).filter(isLed).length
-    byId.set(server.id, led)
-    if (disabled || usage.some((known) => known.server === name && known.cluster === cluster)) {
-      return
-    }
+    // A server with many accounts sends several pages, which repeat its usage and its meta group.
+    const isLaterPage = usage.some(
+      (row) => row.server === server.name && row.cluster === server.cluster,
+    )
+    if (data.disabled || isLaterPage) return
 
     usage.push(readUsage(server, data, account))
-    if (meta.cluster_size === 0) return
-
-    const own = readMetaState(meta, name)
-    const known = byLeader.get(own.leader)
-    const state = own.leader === name || !known ? own : known
-    byLeader.set(own.leader, {...state, answered: (known?.answered ?? 0) + 1})
+    if (data.meta_cluster.cluster_size !== 0) addToMetaGroup(metaGroups, server, data.meta_cluster)
   })
 
-  const groups = [...byLeader.values()].sort((a, b) => (a.leader < b.leader ? -1 : 1))
-  return {usage, groups, leaders: [...byId.values()]}
+  const groups = [...metaGroups.values()].sort((a, b) => (a.leader < b.leader ? -1 : 1))
+  return {usage, groups, leaders: [...leaderCounts.values()]}
 }
 
 /**
