@@ -23,8 +23,9 @@ import {
   isInSync,
   markUnchecked,
   NOT_CHECKED,
+  type Sample,
 } from './replica-comparison.ts'
-import {sampleReplicas} from './replica-samples.ts'
+import {type Sampling, sampleReplicas} from './replica-samples.ts'
 import {type Replica, type ReplicaReport, readHealth} from './replicas.ts'
 
 const secondsFlag = numberFlag(
@@ -110,18 +111,19 @@ export abstract class ReplicaCheck extends NatsCommand {
       return flags.monitor ? markUnchecked(group, answered) : group
     }
 
-    const {histories, answered, faults, laterFaults, unchecked, absentMembers} =
-      await sampleReplicas(servers, {
-        read: (answer) => kind.read(answer).filter(isSelected),
-        expected,
-        needsAnotherSample: (sample, answered) =>
-          !isRecorded &&
-          compare([sample], answered).some(
-            (replica) => answered.has(replica.server) && hasProblem(replica),
-          ),
-      })
+    // A recording does not change, and another sample cannot explain a server that is missing.
+    const needsAnotherSample = (sample: Sample, answered: Set<string>) =>
+      !isRecorded &&
+      compare([sample], answered).some(
+        (replica) => answered.has(replica.server) && hasProblem(replica),
+      )
+
+    const read = (answer: ServerResponse) => kind.read(answer).filter(isSelected)
+    const sampling = await sampleReplicas(servers, {read, expected, needsAnotherSample})
+    const {histories, answered, unchecked} = sampling
     const getHealth = flags.health ? await readHealth(servers) : () => undefined
 
+    // A group has the replicas of one stream or consumer.
     const groups = histories
       .map((history) => compare(history, answered))
       .map((group) => group.map((replica) => ({...replica, health: getHealth(replica)})))
@@ -143,25 +145,39 @@ export abstract class ReplicaCheck extends NatsCommand {
 
     for (const warning of describeUnchecked(unchecked)) this.inform(warning)
     if (histories.flat(2).some(({mayBeStale}) => mayBeStale)) this.inform(STALE_FIGURES_NOTE)
-    requireAllServers(shown, faults, answered.size)
-    requireAllServers(shown, laterFaults)
 
-    const partlyChecked = groups.filter((group) =>
-      group.some(({status, server}) => status === NOT_CHECKED && !answered.has(server)),
-    )
-    if (partlyChecked.length > 0) {
-      const message = `${formatNumber(partlyChecked.length)} of ${formatNumber(groups.length)} have replicas that were not checked`
-      throw new CliError(message, {exitCode: ExitCode.Partial, result: shown})
+    // A check that is incomplete (exit code 9) takes precedence over differences (10).
+    requireCompleteCheck(shown, groups, sampling)
+    if (differing.length > 0) {
+      const message = `${formatNumber(differing.length)} of ${formatNumber(groups.length)} are out of sync`
+      const hint = isRecorded ? SINGLE_SAMPLE_HINT : undefined
+      throw new CliError(message, {exitCode: ExitCode.Different, result: shown, hint})
     }
-    if (differing.length === 0) requireAllServers(shown, absentMembers, answered.size)
+
+    // Without the other members of the meta group, replicas can seem to be in sync.
+    requireAllServers(shown, sampling.absentMembers, answered.size)
     if (omitsTable) {
       this.log(groups.length > 0 ? 'All replicas are in sync' : 'No replicas were found')
     }
-    if (differing.length === 0) return shown
+    return shown
+  }
+}
 
-    const message = `${formatNumber(differing.length)} of ${formatNumber(groups.length)} are out of sync`
-    const hint = isRecorded ? SINGLE_SAMPLE_HINT : undefined
-    throw new CliError(message, {exitCode: ExitCode.Different, result: shown, hint})
+/** @throws CliError (9) with the result if a server failed, or one with a replica was not asked */
+function requireCompleteCheck(
+  result: ComparedReplica[],
+  groups: ComparedReplica[][],
+  {answered, faults, laterFaults}: Sampling,
+): void {
+  requireAllServers(result, faults, answered.size)
+  requireAllServers(result, laterFaults)
+
+  const partlyChecked = groups.filter((group) =>
+    group.some(({status, server}) => status === NOT_CHECKED && !answered.has(server)),
+  )
+  if (partlyChecked.length > 0) {
+    const message = `${formatNumber(partlyChecked.length)} of ${formatNumber(groups.length)} have replicas that were not checked`
+    throw new CliError(message, {exitCode: ExitCode.Partial, result})
   }
 }
 

@@ -56,20 +56,9 @@ export function compareReplicas(
     missingServers.length > 0 &&
     sample.every(({replica}) => replica.server === reference.replica.server)
 
-  const compare = ({
-    replica,
-    figures,
-    unreliableFigures,
-    mayBeStale,
-  }: ReplicaReport): ComparedReplica => {
-    const pairs = listPairs(history, replica.server, reference.replica.server)
-    const isTrustedAsCurrent = mayBeStale && pairs.some(({isCurrent}) => isCurrent)
-    const differing = Object.keys(labels)
-      .filter(
-        (name) => !unreliableFigures.includes(name) || !reference.unreliableFigures.includes(name),
-      )
-      .filter((name) => !isTrustedAsCurrent && hasLastingDifference(name, pairs))
-
+  const compare = (report: ReplicaReport): ComparedReplica => {
+    const {replica, figures} = report
+    const differing = listDifferingFigures(Object.keys(labels), report, reference, history)
     const problems = [
       ...(replica.leader ? [] : ['NO LEADER']),
       ...(leaders.size > 1 ? ['SEVERAL LEADERS'] : []),
@@ -96,6 +85,21 @@ export function compareReplicas(
     status: 'MISSING',
   }))
   return [...sample.map(compare), ...missing].sort((a, b) => (a.server < b.server ? -1 : 1))
+}
+
+function listDifferingFigures(
+  names: string[],
+  report: ReplicaReport,
+  reference: ReplicaReport,
+  history: History,
+): string[] {
+  const pairs = listPairs(history, report.replica.server, reference.replica.server)
+  // Figures that may be stale prove nothing against a replica that was reported as current.
+  if (report.mayBeStale && pairs.some(({isCurrent}) => isCurrent)) return []
+
+  const isUnreliableInBoth = (name: string) =>
+    report.unreliableFigures.includes(name) && reference.unreliableFigures.includes(name)
+  return names.filter((name) => !isUnreliableInBoth(name) && hasLastingDifference(name, pairs))
 }
 
 const findReport = (sample: Sample, server: string) =>

@@ -24,16 +24,26 @@ type Options = {
   needsAnotherSample: (sample: Sample, answered: Set<string>) => boolean
 }
 
-/** Reads the replicas from all servers, and again for some seconds while they differ. */
-export async function sampleReplicas(
-  servers: Servers,
-  {read, expected, needsAnotherSample}: Options,
-) {
-  const {samples, answered, faults, unchecked, absentMembers} = await readSamples(
-    servers,
-    read,
-    expected,
-  )
+export type Sampling = {
+  /** One for each stream or consumer, unless it was found to be deleted in a later round. */
+  histories: History[]
+  /** The names of the servers that answered in the first round. */
+  answered: Set<string>
+  /** The servers that failed or did not respond in the first round. */
+  faults: AnswerFault[]
+  /** The servers that failed in a later round; empty if the first round had faults. */
+  laterFaults: AnswerFault[]
+  /** With --monitor: the servers for which no address answered. */
+  unchecked?: string[]
+  /** The members of a meta group without a leader that did not answer in the first round. */
+  absentMembers: AnswerFault[]
+}
+
+/** Reads the replicas from all servers, and in further rounds for some seconds while they differ. */
+export async function sampleReplicas(servers: Servers, options: Options): Promise<Sampling> {
+  const {read, expected, needsAnotherSample} = options
+  const first = await readSamples(servers, read, expected)
+  const {samples, answered, faults, unchecked, absentMembers} = first
   const histories = new Map<string, History>([...samples].map(([key, sample]) => [key, [sample]]))
   let laterFaults: AnswerFault[] = []
 
@@ -44,9 +54,10 @@ export async function sampleReplicas(
     await delay(pause)
     // Servers that did not answer the first request are not waited for.
     const later = await readSamples(servers, read, answered.size)
-    // An incomplete sample does not show which streams and consumers were deleted.
-    if (later.faults.length > 0 && faults.length === 0) laterFaults = later.faults
-    if (laterFaults.length > 0 || [...answered].some((name) => !later.answered.has(name))) break
+    if (faults.length === 0) laterFaults = later.faults
+    // An incomplete round does not show which streams and consumers were deleted.
+    const lacksServer = [...answered].some((name) => !later.answered.has(name))
+    if (laterFaults.length > 0 || lacksServer) break
 
     for (const [key, history] of suspects) {
       const sample = later.samples.get(key)
@@ -68,7 +79,7 @@ export async function sampleReplicas(
 async function readSamples(servers: Servers, read: Options['read'], expect?: number) {
   const answered = new Set<string>()
   const reports: ReplicaReport[][] = []
-  let leaderless = fitToModel({}, META)
+  let leaderless: typeof META | undefined
   const outcome = await servers.ask({kind: 'JSZ', options: ALL_REPLICAS, expect}, (answer) => {
     answered.add(answer.server.name)
     reports.push(read(answer))
@@ -76,11 +87,18 @@ async function readSamples(servers: Servers, read: Options['read'], expect?: num
     if (!meta.leader && meta.cluster_size > 0) leaderless = meta
   })
 
-  // A server that has started without its cluster reports itself as the only replica.
-  const names = leaderless.replicas
+  // A server that has started without its cluster reports itself as the only replica. Its meta
+  // group still shows that there are other servers.
+  const absentMembers = leaderless ? listAbsentMembers(leaderless, answered) : []
+  return {...outcome, answered, absentMembers, samples: groupReplicas(reports.flat())}
+}
+
+/** A fault for each member that did not answer. Those that the group does not list have no name. */
+function listAbsentMembers(meta: typeof META, answered: Set<string>): AnswerFault[] {
+  const names = meta.replicas
+    // `Server name unknown at this time (peerID: yrzKKRBu)` becomes `peer yrzKKRBu`.
     .map(({name}) => name.replace(/^Server name unknown.*peerID: (\w+)\)$/, 'peer $1'))
     .filter((name) => !answered.has(name))
-  const length = Math.max(names.length, leaderless.cluster_size - answered.size)
-  const absentMembers = Array.from({length}, (_, i) => ({server: names[i], problem: NO_ANSWER}))
-  return {...outcome, answered, absentMembers, samples: groupReplicas(reports.flat())}
+  const length = Math.max(names.length, meta.cluster_size - answered.size)
+  return Array.from({length}, (_, i) => ({server: names[i], problem: NO_ANSWER}))
 }
