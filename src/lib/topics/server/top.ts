@@ -111,46 +111,48 @@ export function createTopReader(
 ) {
   let name = wanted
   // Undefined until the server is found, and again after a failure: a restart changes its id.
-  let target: ServerInfo | undefined
-  // The last successful reading; undefined before the first.
-  let lastReading: TopReading | undefined
-  let respondedAt = 0
+  let server: ServerInfo | undefined
+  // Undefined until the first reading has succeeded. `respondedAt` is by the monotonic clock.
+  let lastSuccess: {reading: TopReading; respondedAt: number} | undefined
 
   return async (options: object): Promise<TopReading> => {
     try {
-      target ??= await source.find(lastReading ? await findNewName(name) : name)
-      name = target.name
+      server ??= await source.find(lastSuccess ? await findNewName(name) : name)
+      name = server.name
 
-      const maxWait = lastReading ? MAX_WAIT_MS : Infinity
+      const maxWait = lastSuccess ? MAX_WAIT_MS : Infinity
       const [varz, connz] = await allInOrder([
-        source.ask({kind: 'VARZ', server: target}, maxWait),
-        source.ask({kind: 'CONNZ', server: target, options}, maxWait),
+        source.ask({kind: 'VARZ', server}, maxWait),
+        source.ask({kind: 'CONNZ', server, options}, maxWait),
       ])
-      const server = pickModelFields(varz.data, SERVER)
-      const list = fitToModel(connz.data, {total: 0 as Integer, connections: [{}]})
-      const connections = list.connections.map((connection) =>
-        pickModelFields(connection, CONNECTION),
-      )
-      const {time} = varz.server
-      respondedAt = performance.now()
-
-      lastReading = {
-        time,
-        server,
-        rates: lastReading && computeRates(server, lastReading, time),
-        total: list.total,
-        connections,
-      }
-      return lastReading
+      const reading = toReading(varz, connz, lastSuccess?.reading)
+      lastSuccess = {reading, respondedAt: performance.now()}
+      return reading
     } catch (error) {
-      if (!lastReading) throw error
-      target = undefined
+      if (!lastSuccess) throw error
+      server = undefined
       source.checkConnection?.()
-      const connections =
-        performance.now() - respondedAt < MAX_AGE_MS ? lastReading.connections : []
-      return {...lastReading, connections, rates: undefined, problem: describeSilence(respondedAt)}
+      return toOutdatedReading(lastSuccess.reading, lastSuccess.respondedAt)
     }
   }
+}
+
+function toReading(varz: ServerResponse, connz: ServerResponse, previous?: TopReading): TopReading {
+  const {time} = varz.server
+  const server = pickModelFields(varz.data, SERVER)
+  const list = fitToModel(connz.data, {total: 0 as Integer, connections: [{}]})
+  return {
+    time,
+    server,
+    rates: previous && computeRates(server, previous, time),
+    total: list.total,
+    connections: list.connections.map((connection) => pickModelFields(connection, CONNECTION)),
+  }
+}
+
+function toOutdatedReading(reading: TopReading, respondedAt: number): TopReading {
+  const connections = performance.now() - respondedAt < MAX_AGE_MS ? reading.connections : []
+  return {...reading, connections, rates: undefined, problem: describeSilence(respondedAt)}
 }
 
 async function findServer(servers: Servers, wanted: string): Promise<ServerInfo> {

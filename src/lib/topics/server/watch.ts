@@ -164,23 +164,27 @@ export class Poller<T> {
     const started = performance.now()
     const faults = await this.ask()
     const now = performance.now()
-    const all = [...this.sampleByName.values()]
-    const silent = all
+    const samples = [...this.sampleByName.values()]
+    const silent = samples
       .filter(({respondedAt}) => respondedAt < started)
       .map(({server, respondedAt}) => ({server, problem: describeSilence(respondedAt)}))
-    const neverAnswered = faults.filter(
+    return {
+      samples: samples.filter(({respondedAt}) => now - respondedAt < MAX_AGE_MS),
+      missing: [...silent, ...this.selectNeverAnswered(faults, silent.length)],
+    }
+  }
+
+  /**
+   * The faults of servers that have no sample. Servers count each other by id, so a fault without a
+   * name can stand for a silent server, or for the earlier id of a restarted one. One such fault is
+   * dropped for each of these.
+   */
+  private selectNeverAnswered(faults: AnswerFault[], silentCount: number): AnswerFault[] {
+    const named = faults.filter(
       ({server}) => server !== undefined && !this.sampleByName.has(server),
     )
-
-    // Servers count each other by id, so a fault without a name can stand for a silent server, or for
-    // the earlier id of a restarted one. One such fault is dropped for each of these.
-    const unnamed = faults
-      .filter(({server}) => server === undefined)
-      .slice(silent.length + this.restartCount)
-    return {
-      samples: all.filter(({respondedAt}) => now - respondedAt < MAX_AGE_MS),
-      missing: [...silent, ...neverAnswered, ...unnamed],
-    }
+    const unnamed = faults.filter(({server}) => server === undefined)
+    return [...named, ...unnamed.slice(silentCount + this.restartCount)]
   }
 
   /** Once any server has answered, a request that fails as a whole returns no faults. */
