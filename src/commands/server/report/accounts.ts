@@ -35,6 +35,7 @@ type Row = {account: string; name_tag: string; connections: number} & Record<
 >
 /** Further fields in JSON. */
 type JsonDetails = {server: ServerInfo[]; connection_info: ConnectionRecord[]}
+type RowWithDetails = Row & Partial<JsonDetails>
 
 const COLUMNS: Columns<Row> = {
   account: ['Account', accountName],
@@ -91,14 +92,18 @@ type Options = {
   json?: boolean
 }
 
+const createRow = (account: string, name_tag: string, json?: boolean): RowWithDetails => ({
+  account,
+  name_tag,
+  connections: 0,
+  ...integerFields('subs', ...SUMS),
+  ...(json ? {server: [], connection_info: []} : {}),
+})
+
 async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, json}: Options) {
-  const accounts = new Map<string, Row & Partial<JsonDetails>>()
+  const accounts = new Map<string, RowWithDetails>()
   const ensureRow = (account: string, name_tag = '') => {
-    const emptyRow = {account, name_tag, connections: 0, ...integerFields('subs', ...SUMS)}
-    const row = accounts.get(account) ?? {
-      ...emptyRow,
-      ...(json ? {server: [], connection_info: []} : {}),
-    }
+    const row = accounts.get(account) ?? createRow(account, name_tag, json)
     accounts.set(account, row)
     return row
   }
@@ -115,8 +120,12 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
       row.connections++
       row.subs = plus(row.subs, connection.subscriptions)
       for (const field of SUMS) row[field] = plus(row[field], connection[field])
-      row.connection_info?.push({...(given as Connection), server})
-      if (row.server?.every(({id}) => id !== server.id)) row.server.push(server)
+
+      // A row has these two lists only with --json.
+      const {server: servers, connection_info: records} = row
+      if (!servers || !records) continue
+      records.push({...(given as Connection), server})
+      if (!servers.some(({id}) => id === server.id)) servers.push(server)
     }
   })
 

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {plus} from '#core/base/integers.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {Condition} from '#core/expression/condition.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
@@ -196,6 +196,8 @@ const COLUMNS: Columns<Row> = {
   reason: 'Reason',
 }
 const SUMS = ['in_msgs', 'out_msgs', 'in_bytes', 'out_bytes', 'subscriptions'] as const
+/** Of all connections that match. */
+type Totals = {count: number} & Record<(typeof SUMS)[number], Integer>
 
 /** Keeps the first rows of an order. Memory holds only about twice as many. */
 function createTopRows<R>(order: Order<R> & {top: number}) {
@@ -223,7 +225,7 @@ export function connectionReport(
     const order: Order<Row> = {by: SORTS[sort], ties: ['server', 'number'], reverse}
     // Rows have a `record` only with --json, where it is the result.
     const topConnections = createTopRows<Row & {record?: ConnectionRecord}>({...order, top})
-    const totals = {count: 0, ...integerFields(...SUMS)}
+    const totals: Totals = {count: 0, ...integerFields(...SUMS)}
     const serverRowsById = new Map<string, {server: string; cluster: string; connections: number}>()
     // Whether any connection names its user; undefined while there are no connections.
     let hasUsers: boolean | undefined
@@ -264,30 +266,8 @@ export function connectionReport(
     )
 
     const rows = topConnections.ranked()
-    const {count, ...sums} = totals
-    const table = reportTable(
-      `Top ${formatNumber(rows.length)} Connections out of ${formatNumber(count)} by ${sort}`,
-      COLUMNS,
-      rows,
-      {
-        hidden: state === 'open' ? ['reason'] : [],
-        totals:
-          count > 1 ? {...sums, name: `Totals for ${formatNumber(count)} connections`} : undefined,
-        // The beginning of an id is enough to tell servers apart.
-        shorten: rows.every(({server}) => isServerId(server)) ? ['server', 'name'] : ['name'],
-        drop: [
-          'cluster',
-          'out_bytes',
-          'in_bytes',
-          'uptime',
-          'account',
-          'out_msgs',
-          'in_msgs',
-          'address',
-        ],
-      },
-    )
-
+    const {count} = totals
+    const table = connectionTable(rows, totals, sort, state)
     const perServer = reportTable(
       'Connections per server',
       {server: 'Server', cluster: 'Cluster', connections: 'Connections'},
@@ -302,4 +282,29 @@ export function connectionReport(
       result: rows.map(({record}) => record!),
     }
   }
+}
+
+function connectionTable(rows: Row[], {count, ...sums}: Totals, sort: string, state: State) {
+  return reportTable(
+    `Top ${formatNumber(rows.length)} Connections out of ${formatNumber(count)} by ${sort}`,
+    COLUMNS,
+    rows,
+    {
+      hidden: state === 'open' ? ['reason'] : [],
+      totals:
+        count > 1 ? {...sums, name: `Totals for ${formatNumber(count)} connections`} : undefined,
+      // The beginning of an id is enough to tell servers apart.
+      shorten: rows.every(({server}) => isServerId(server)) ? ['server', 'name'] : ['name'],
+      drop: [
+        'cluster',
+        'out_bytes',
+        'in_bytes',
+        'uptime',
+        'account',
+        'out_msgs',
+        'in_msgs',
+        'address',
+      ],
+    },
+  )
 }

@@ -237,8 +237,7 @@ function renderRows<R extends object>(
   }
 
   const formatRow = (row: R, above: R | undefined) => {
-    const first = above ? grouped.findIndex((field) => row[field] !== above[field]) : 0
-    const repeated = first < 0 ? grouped : grouped.slice(0, first)
+    const repeated = above ? listRepeatedFields(grouped, row, above) : []
     return columns.map(({field, show}) =>
       repeated.includes(field) ? '' : formatCell(row, field, show, unknown),
     )
@@ -261,6 +260,12 @@ function renderRows<R extends object>(
       drop: titlesOf(drop),
     },
   )
+}
+
+/** The fields before the first one in which the two rows differ. */
+function listRepeatedFields<R>(fields: Field<R>[], row: R, above: R): Field<R>[] {
+  const firstDifferent = fields.findIndex((field) => row[field] !== above[field])
+  return firstDifferent === -1 ? fields : fields.slice(0, firstDifferent)
 }
 
 /** The total of each of these fields over all rows. */
