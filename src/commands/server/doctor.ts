@@ -169,6 +169,8 @@ export default class ServerDoctor extends NatsCommand {
     const settings = otherContexts.account
       ? withLoginOf(otherContexts.account, currentSettings)
       : currentSettings
+    // Without a pair of contexts, the current login is that of the system account. The exception is
+    // a server of `server run` or `server exec`, for which the system login is found separately.
     if (!otherContexts.system && !otherContexts.account && !withLocalSystemLogin(settings)) {
       return undefined
     }
