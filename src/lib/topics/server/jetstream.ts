@@ -181,12 +181,14 @@ function addLeaders(countsById: Map<string, LeaderCount>, server: ServerInfo, da
   countsById.set(id, count)
 }
 
-/** Counts a server for its meta group. The group is described by its leader, or its first server. */
+/** Counts a server for its meta group. The leader's view of the group replaces any earlier one. */
 function addToMetaGroup(groups: Map<string, MetaState>, server: ServerInfo, meta: typeof META) {
-  const earlier = groups.get(meta.leader)
+  // Groups without a leader are told apart by their domain.
+  const key = meta.leader ? `leader ${meta.leader}` : `domain ${server.domain}`
+  const earlier = groups.get(key)
   const isLeader = meta.leader === server.name
   const state = earlier && !isLeader ? earlier : readMetaState(meta, server.name)
-  groups.set(meta.leader, {...state, answered: (earlier?.answered ?? 0) + 1})
+  groups.set(key, {...state, answered: (earlier?.answered ?? 0) + 1})
 }
 
 /**

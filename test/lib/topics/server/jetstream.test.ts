@@ -46,3 +46,15 @@ test('the usage of an account is that of its streams, and 0 on a server without 
     {streams: 0, storage: 0},
   ])
 })
+
+test('meta groups of different domains stay apart without a leader', async () => {
+  const {groups} = await read([
+    respond('h1', {meta_cluster: {cluster_size: 5}}, 'hub'),
+    respond('l1', {meta_cluster: {cluster_size: 3}}, 'leaf'),
+    respond('h2', {meta_cluster: {cluster_size: 5}}, 'hub'),
+  ])
+  expect(groups.toSorted((a, b) => a.size - b.size)).toMatchObject([
+    {size: 3, answered: 1},
+    {size: 5, answered: 2},
+  ])
+})
