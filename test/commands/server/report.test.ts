@@ -1,4 +1,6 @@
 import {expect, test} from 'vitest'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {findMismatches} from '#support/program/shapes.ts'
 import {testRefusals} from '#support/run/refusals.ts'
 import {startServer} from '#support/servers/server.ts'
 import {ACCOUNTS} from '#support/servers/system.ts'
@@ -37,4 +39,13 @@ test('the report of JetStream has no meta group for a single server', async () =
   await nats(`stream info NONE -s ${url.replace('://', '://app:p@')}`)
   const failed = await nats(`server report jetstream -s ${url.replace('://', '://sys:p@')}`)
   expect(failed.stdout).toMatch(/API Req │ Pending │.* API Err │$/m)
+})
+
+test('the declared JSON of JetStream has the duplicate window by its real name', async () => {
+  const {nats, url} = await startServer({
+    config: `jetstream {store_dir: "${temporaryFolder()}", limits {duplicate_window: 60s}}\n${ACCOUNTS}`,
+  })
+  const {stdout} = await nats(`server request jetstream -s ${url.replace('://', '://sys:p@')}`)
+  expect(JSON.parse(stdout).data.limits).toMatchObject({max_duplicate_window: 60e9})
+  expect(findMismatches('server:request:jetstream', stdout)).toEqual([])
 })

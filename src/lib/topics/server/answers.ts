@@ -142,7 +142,7 @@ type JetStreamLimits = Partial<
     | 'max_request_batch'
     | 'max_ack_pending'
     | 'max_ha_assets'
-    | 'duplicates'
+    | 'max_duplicate_window'
     | 'default_max_consumers'
   > &
     Numbers<
