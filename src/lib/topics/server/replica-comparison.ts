@@ -1,6 +1,6 @@
 // Each replica of a stream or consumer is compared with a reference: the replica of the leader, or
-// the first one if no leader has reported. Traffic also makes figures differ, so a replica is judged
-// by its history of samples.
+// the first one if no leader has reported. Traffic also makes figures differ, so a replica is
+// judged by its history of samples.
 
 import {compareValues, type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {Figures, Replica, ReplicaReport} from './replicas.ts'

@@ -39,7 +39,7 @@ export type Sampling = {
   absentMembers: AnswerFault[]
 }
 
-/** Reads the replicas from all servers, and in further rounds for some seconds while they differ. */
+/** Reads the replicas from all servers, and in further rounds while they differ. */
 export async function sampleReplicas(servers: Servers, options: Options): Promise<Sampling> {
   const {read, expected, needsAnotherSample} = options
   const first = await readSamples(servers, read, expected)
