@@ -44,13 +44,13 @@ export default class Browse extends NatsCommand {
   static override commonFlags = ['decode', 'schema', 'read-only']
   static override flags = {interval, 'read-only': readOnly, ...decodeFlags}
 
-  private decoding: DecodeFlags = {}
+  private decodeFlags: DecodeFlags = {}
   private browser?: Browser
   private live?: LiveView<Browser>
   /** Runs the actions on the servers that are shown. */
   private shell?: Shell
   /** Connections of the context on the screen. */
-  private readonly shown: NatsConnection[] = []
+  private readonly shownConnections: NatsConnection[] = []
 
   async run() {
     const {flags} = await this.parse(Browse)
@@ -62,11 +62,12 @@ export default class Browse extends NatsCommand {
     }
 
     if (flags['read-only']) process.env.NATS_READ_ONLY = '1'
-    this.decoding = flags
+    this.decodeFlags = flags
     const browser = new Browser({
-      target: await this.target(),
+      target: await this.openTarget(),
       connect: (context) => this.switchTo(context),
       styles: await styles(),
+      // The command gets the terminal until it ends. `live` exists before the first key arrives.
       run: (line) =>
         void live.lend(async () => {
           if (!(await runLine(this.shell!, line))) live.end()
@@ -102,7 +103,7 @@ export default class Browse extends NatsCommand {
   }
 
   /** Connects to the context in use, or another one. */
-  private async target(context?: string): Promise<BrowseTarget> {
+  private async openTarget(context?: string): Promise<BrowseTarget> {
     const settings = await this.settings(context)
     const decoder = await this.decoderFor(settings.context)
 
@@ -120,7 +121,7 @@ export default class Browse extends NatsCommand {
       this.shell = this.shellFor(settings, context)
     }
 
-    this.shown.push(nc)
+    this.shownConnections.push(nc)
 
     // Each refresh would repeat a refused request.
     const api = createApi(nc, settings).with({need: 'ifPermitted'})
@@ -146,12 +147,19 @@ export default class Browse extends NatsCommand {
    */
   private decoderFor(context: string | undefined): Promise<Decoder> {
     const saved = context === undefined ? undefined : findContext(context)
-    const decode = this.decoding.decode ?? (saved?.context.decode ? undefined : 'auto')
-    const decoding = chooseDecoding({...this.decoding, decode}, saved)
+    // `chooseDecoding` takes the format of the context if `decode` is undefined.
+    const decode = this.decodeFlags.decode ?? (saved?.context.decode ? undefined : 'auto')
+    const decoding = chooseDecoding({...this.decodeFlags, decode}, saved)
+    // `decoding` is undefined for the format `none`. `isOnlyHinting` then turns decoding off.
     return Decoder.open({...decoding, isOnlyHinting: !decoding, form: 'raw', reporter: SILENT})
   }
 
-  /** @param context its name, unless it is the one in use */
+  /**
+   * Creates the shell for the actions.
+   *
+   * @param context the context that the user has switched to. Flags that select a server or a login
+   *   then no longer apply.
+   */
   private shellFor(settings: Settings, context?: string): Shell {
     const {timeout, colors, 'minimal-requests': minimal} = this.globals
     const given =
@@ -159,30 +167,35 @@ export default class Browse extends NatsCommand {
     const isNamed = given.context !== undefined || process.env.NATS_CONTEXT
     const selected = settings.context ? ['--context', settings.context] : ['--no-context']
     const flags = [...globalWords(given), ...(isNamed ? [] : selected)]
-    return new Shell({program: this.wholeProgram, flags, isFixed: true, reporter: this.reporter})
+    return new Shell({
+      program: this.wholeProgram,
+      flags,
+      hasFixedSettings: true,
+      reporter: this.reporter,
+    })
   }
 
   /** Opens another context. Nothing changes if that fails. */
   private async switchTo(context: string): Promise<BrowseTarget> {
     const {shell} = this
-    const old = [...this.shown]
-    const target = await this.target(context)
-    this.shown.splice(0, old.length)
+    const old = [...this.shownConnections]
+    const target = await this.openTarget(context)
+    this.shownConnections.splice(0, old.length)
     await shell?.close()
     await Promise.all(old.map((connection) => closeConnection(connection)))
     return target
   }
 
   /** The servers as a user of the system account sees them, if there is a context for it. */
-  private serversOf(settings: Settings, own: Servers): Servers {
+  private serversOf(settings: Settings, ownLoginServers: Servers): Servers {
     let system: Promise<Servers> | undefined
     const connect = async () => {
       const context = findSystemContext(settings)
       const login =
         context === undefined ? withLocalSystemLogin(settings) : withLoginOf(context, settings)
-      if (!login) return own
+      if (!login) return ownLoginServers
       const nc = await this.connections.open(login)
-      this.shown.push(nc)
+      this.shownConnections.push(nc)
       return new LiveServers(nc, settings.timeout.value)
     }
 

@@ -46,7 +46,8 @@ export default class ShellCommand extends NatsCommand {
       program: this.wholeProgram,
       flags: globalWords(this.globals),
       // The script is read from stdin, which commands must not read.
-      input: flags.file === undefined && !isInteractive ? () => Readable.from([]) : undefined,
+      openCommandInput:
+        flags.file === undefined && !isInteractive ? () => Readable.from([]) : undefined,
       stopsAtFailure: !isInteractive && !flags['keep-going'],
       reporter: forwardTo((notice) =>
         this.editor ? this.editor.notice(notice.text) : this.reporter.report(notice),
@@ -81,7 +82,7 @@ export default class ShellCommand extends NatsCommand {
 
       // Each context has its own prompt and history.
       while (isOpen && shell.place === place) {
-        for (const text of shell.ignoredChanges()) editor.notice(text)
+        for (const text of shell.takeContextNotices()) editor.notice(text)
         const command = await readCommand(editor)
         if (command !== undefined) {
           remember(context, command)
@@ -116,7 +117,7 @@ export default class ShellCommand extends NatsCommand {
       if (shell.hasFailedSwitch) failedSwitch = begun
       if (shell.signal) throw new Exit(toExitCode(shell.signal))
 
-      for (const text of shell.ignoredChanges()) this.inform(text)
+      for (const text of shell.takeContextNotices()) this.inform(text)
       if (code === 'exit' || code === 0) return code
 
       failed++

@@ -31,12 +31,12 @@ const HELP_PAGES: Candidate[] = [
 export async function complete(
   [entry, ...args]: string[],
   readFile: ReadFile,
-  live: typeof names,
+  findNames: typeof names,
 ): Promise<void> {
   const lines =
     entry === '__complete'
-      ? await forShell(args, readFile, live)
-      : await forGoClient(args, readFile, live)
+      ? await forShell(args, readFile, findNames)
+      : await forGoClient(args, readFile, findNames)
   write(lines.map((line) => `${line}\n`).join(''))
   await endOutput()
 }
@@ -44,11 +44,11 @@ export async function complete(
 async function forShell(
   [shell = '', ...args]: string[],
   readFile: ReadFile,
-  live: typeof names,
+  findNames: typeof names,
 ): Promise<string[]> {
   const read = shells[shell]!.read(args)
   if (read === 'files') return [read]
-  const found = await findCandidates(read.words, readFile, live)
+  const found = await findCandidates(read.words, readFile, findNames)
   if (!Array.isArray(found)) return [found]
   return ['names', ...found.flatMap((candidate) => read.print(candidate) ?? [])]
 }
@@ -60,10 +60,10 @@ async function forShell(
 async function forGoClient(
   args: string[],
   readFile: ReadFile,
-  live: typeof names,
+  findNames: typeof names,
 ): Promise<string[]> {
   // The zsh script passes the program's name too.
-  const found = await findCandidates(args[0] === 'nats' ? args.slice(1) : args, readFile, live)
+  const found = await findCandidates(args[0] === 'nats' ? args.slice(1) : args, readFile, findNames)
   const values = Array.isArray(found) ? found.map(({value}) => value) : []
   return values.filter((value) => /^[\w.:@%+,/=-]+$/.test(value))
 }
@@ -72,13 +72,13 @@ async function forGoClient(
  * Finds the candidates for the last word of a command line.
  *
  * @param words the words after the program's name
- * @param names returns names from servers and configuration
+ * @param findNames returns names from servers and configuration
  * @returns `files` or `folders` if the shell completes them itself
  */
 export async function findCandidates(
   words: string[],
   readFile: ReadFile,
-  names: (question: NameQuery) => Promise<Candidate[]>,
+  findNames: (question: NameQuery) => Promise<Candidate[]>,
 ): Promise<Candidate[] | 'files' | 'folders'> {
   const read = (name: string) => JSON.parse(readFile(`${name}.json`))
   const {root} = read('index')
@@ -90,11 +90,11 @@ export async function findCandidates(
   // Only the plugin knows its arguments.
   if (!line.isCommand && plugins.some(({name}) => words.includes(name))) return 'files'
 
-  const besides = [
+  const extras = [
     ...plugins.map(({name, summary, command}) => ({value: name, about: summary || command})),
     ...(line.isHelp && node === root ? HELP_PAGES : []),
   ]
-  const commands = line.isCommand ? suggestCommands(line, besides) : []
+  const commands = line.isCommand ? suggestCommands(line, extras) : []
   if (!declared) {
     return select(
       line.command && !word && commands.length === 0 ? suggestFlags(line) : commands,
@@ -112,16 +112,16 @@ export async function findCandidates(
   if (kind === 'topic') return select(suggestCommands({...line, node: root}, []), word)
   if (!kind || kind === 'new') return select(commands, word)
 
-  const found = await names({kind, word, given})
+  const found = await findNames({kind, word, given})
   // A name that starts with a dash would be read as a flag.
-  const others = found.filter(({value}) => !given[name]?.includes(value) && !value.startsWith('-'))
-  return select([...commands, ...others], word, lead)
+  const offered = found.filter(({value}) => !given[name]?.includes(value) && !value.startsWith('-'))
+  return select([...commands, ...offered], word, lead)
 }
 
-/** Commands and topics that can follow, and `besides`; aliases only if no name matches. */
-function suggestCommands({node, word}: CommandLine, besides: Candidate[]): Candidate[] {
+/** Commands and topics that can follow, and `extras`; aliases only if no name matches. */
+function suggestCommands({node, word}: CommandLine, extras: Candidate[]): Candidate[] {
   const shown = Object.entries(node.children).filter(([, {hidden}]) => !hidden)
-  const named = [...shown.map(([value, {summary: about}]) => ({value, about})), ...besides]
+  const named = [...shown.map(([value, {summary: about}]) => ({value, about})), ...extras]
   if (matching(named, word).length > 0) return named
   return shown.flatMap(([, {aliases, summary: about}]) => aliases.map((value) => ({value, about})))
 }
@@ -136,11 +136,11 @@ function suggestFlags({flags, given, word, command}: CommandLine): Candidate[] {
     ...(isGiven(flag) ? others : []),
     ...(others.some(isGiven) ? [flag] : []),
   ])
-  const open = flags.filter(
+  const available = flags.filter(
     ({name, hidden, multiple}) =>
       !hidden && !excluded.includes(name) && (multiple || !given[`--${name}`]),
   )
-  const named = open.flatMap(({name, allowNo, summary: about}) => [
+  const named = available.flatMap(({name, allowNo, summary: about}) => [
     {value: `--${name}`, about},
     ...(allowNo && word.startsWith('--n') ? [{value: `--no-${name}`, about}] : []),
   ])

@@ -2,7 +2,7 @@ import {dirname, join} from 'node:path'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {makeFolder, readTextIfExists, replaceFile} from '#core/os/files.ts'
 import {dataHome, homeFolder} from '#core/os/platform.ts'
-import type {ShellName} from './shells.ts'
+import type {ShellAdapter} from './shells.ts'
 
 /**
  * Writes the script to the file that the shell loads, and changes no other file.
@@ -11,10 +11,10 @@ import type {ShellName} from './shells.ts'
  * @throws CliError (8) when the file exists with other content
  */
 export function install(
-  {script, place}: ShellName,
+  {script, locateScript}: ShellAdapter,
   {force}: {force?: boolean},
 ): {file: string; next: string} {
-  const {file, next} = place({
+  const {file, next} = locateScript({
     data: dataHome(),
     config: process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config'),
   })

@@ -1,16 +1,19 @@
 import type {GivenWords} from './line.ts'
 
 /**
- * The kinds of names that can be completed, each with the arguments (`stream`) and flags (`--peer`)
- * that take them. An entry can also be the placeholder that help shows for the value of a flag
- * (`STREAM`). A command or topic before the name restricts the entry to that command or topic. Such
- * entries take precedence.
+ * The kinds of names that can be completed, each with the arguments and flags that take them.
+ * Entries are separated by commas, and have the form `[SCOPE] NAME`:
+ * - NAME is an argument (`stream`), a flag (`--preferred`), or the placeholder that help shows for
+ *   the value of a flag (`STREAM`).
+ * - SCOPE is the ID of a command or topic, to which the entry is restricted. So `kv:add bucket` is
+ *   the argument `bucket` of `nats kv add`, and `kv BUCKET` applies to all commands of `nats kv`.
+ * The entry with the longest scope takes precedence.
  *
  * `server` is an address, `member` the name of a server of the system, `topic` a command or topic
  * of this program, `stream subject` one in the configuration of a stream, and `new` a name that does
  * not exist yet.
  */
-const PLACES = {
+const ENTRIES_BY_KIND = {
   stream: 'stream, export names, stream:copy source, subscribe --stream, STREAM',
   new: `
     stream:add stream, consumer:add consumer, consumer --target, server:mappings source, server:mappings dest,
@@ -62,11 +65,11 @@ const PLACES = {
   folder:
     'stream:restore file, backup:restore:stream file, backup:edit source, dir, directory, target, FOLDER, DIRECTORY',
 }
-type NameKind = keyof typeof PLACES
+type NameKind = keyof typeof ENTRIES_BY_KIND
 
-const KINDS = new Map(
-  Object.entries(PLACES).flatMap(([kind, places]) =>
-    places.split(',').map((place) => [place.trim(), kind as NameKind] as const),
+const KIND_BY_ENTRY = new Map(
+  Object.entries(ENTRIES_BY_KIND).flatMap(([kind, entries]) =>
+    entries.split(',').map((entry) => [entry.trim(), kind as NameKind] as const),
   ),
 )
 
@@ -86,7 +89,8 @@ export type NameQuery = {
  */
 export function findNameKind(id = '', name: string, helpValue = name): NameKind | undefined {
   const words = id.split(':')
-  const places = words.map((_, i) => `${words.slice(0, words.length - i).join(':')} `)
-  const keys = [...places, ''].flatMap((place) => [place + name, place + helpValue])
-  return keys.map((key) => KINDS.get(key)).find(Boolean)
+  // For `kv:add`, these are 'kv:add ' and 'kv ', each with the space that separates it from NAME.
+  const scopes = words.map((_, i) => `${words.slice(0, words.length - i).join(':')} `)
+  const keys = [...scopes, ''].flatMap((scope) => [scope + name, scope + helpValue])
+  return keys.map((key) => KIND_BY_ENTRY.get(key)).find(Boolean)
 }

@@ -67,8 +67,8 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   const options = Object.entries(given).filter(([name]) => name.startsWith('--'))
   const flags = Object.fromEntries(options.map(([name, values]) => [name.slice(2), values.at(-1)]))
   const settings = resolveSettings(flags, process.env, contextInUse(flags))
-  const place = readGivenNames(word, given)
-  const file = cacheFile([settings, kind, place])
+  const givenNames = readGivenNames(word, given)
+  const file = cacheFile([settings, kind, givenNames])
   const cached = readCache(file)
   if (cached && cached.age < FRESH_MS) return cached.names
 
@@ -77,14 +77,14 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   const found = new Set<string>()
   const isComplete = await waitAtMost(
     isCached ? CACHED_WAIT_MS : MAX_WAIT_MS,
-    requestNames(settings, kind, place, found).catch(() => false),
+    requestNames(settings, kind, givenNames, found).catch(() => false),
   )
   const names = [...found].filter(Boolean)
   if (isComplete) writeCache(file, names)
   return isComplete || names.length > 0 ? names : (cached?.names ?? [])
 }
 
-type Place = ReturnType<typeof readGivenNames>
+type GivenNames = ReturnType<typeof readGivenNames>
 
 /** The names on the command line that the requests need. */
 function readGivenNames(word: string, given: GivenWords) {
@@ -108,7 +108,7 @@ function readGivenNames(word: string, given: GivenWords) {
 async function requestNames(
   settings: Settings,
   kind: LiveKind,
-  place: Place,
+  givenNames: GivenNames,
   found: Set<string>,
 ): Promise<boolean> {
   // Reading an op:// secret would make 1Password prompt the user at each Tab.
@@ -118,12 +118,16 @@ async function requestNames(
   const complete = await withServersOfNsc({...settings, timeout})
   const system = SYSTEM_KINDS.includes(kind) ? withLocalSystemLogin(complete) : undefined
   const connection = await openConnection(system ?? complete, {reporter: SILENT})
-  await lists[kind](createApi(connection, complete), place, (name) => void found.add(name))
+  await lists[kind](createApi(connection, complete), givenNames, (name) => void found.add(name))
   return true
 }
 
 /** Calls `add` with each name as it arrives, because a long list may not be complete in time. */
-type List = (api: JetStreamApi, place: Place, add: (name: string) => void) => Promise<void>
+type List = (
+  api: JetStreamApi,
+  givenNames: GivenNames,
+  add: (name: string) => void,
+) => Promise<void>
 
 const fromServers =
   (kind: Monitored, names: (answer: ServerResponse) => string[]): List =>

@@ -5,7 +5,8 @@ import {quote, quoteForShell} from '#core/base/text.ts'
 /** A word that can be completed at the cursor, with a short description. */
 export type Candidate = {value: string; about?: string}
 
-export type ShellName = {
+/** What completion needs to know about one shell. */
+export type ShellAdapter = {
   /**
    * Registers the completion: it runs `nats __complete SHELL …` and shows the lines that this
    * prints.
@@ -15,7 +16,7 @@ export type ShellName = {
    * The file that the shell loads, in the XDG folders for data or configuration, and instructions
    * for the user.
    */
-  place(folders: {data: string; config: string}): {file: string; next: string}
+  locateScript(folders: {data: string; config: string}): {file: string; next: string}
   /**
    * Reads the arguments that the script passes.
    *
@@ -57,9 +58,9 @@ complete -F _nats nats nats.js
 /** Characters that bash interprets outside of quotes. */
 const SPECIAL = /[^\w@%+=:,./\u0080-\uffff-]/g
 
-export const bash: ShellName = {
+export const bash: ShellAdapter = {
   script: bashScript,
-  place({data}) {
+  locateScript({data}) {
     const file = join(
       process.env.BASH_COMPLETION_USER_DIR || join(data, 'bash-completion'),
       'completions',
@@ -183,9 +184,9 @@ if [[ $funcstack[1] == _nats ]]; then _nats "$@"; else compdef _nats nats nats.j
 /** In `_describe`, a colon ends the name. */
 const escapeColons = (text: string) => text.replace(/[\\:]/g, '\\$&')
 
-const zsh: ShellName = {
+const zsh: ShellAdapter = {
   script: zshScript,
-  place({data}) {
+  locateScript({data}) {
     const folder = join(data, 'zsh', 'site-functions')
     const next = `Add to the top of ~/.zshrc: fpath=(${quoteForShell(folder)} $fpath); autoload -Uz compinit; compinit`
     return {file: join(folder, '_nats'), next}
@@ -219,9 +220,9 @@ complete -c nats -f -k -a '(__nats_complete)'
 complete -c nats.js -f -k -a '(__nats_complete)'
 `
 
-const fish: ShellName = {
+const fish: ShellAdapter = {
   script: fishScript,
-  place: ({config}) => ({
+  locateScript: ({config}) => ({
     file: join(config, 'fish', 'completions', 'nats.fish'),
     next: 'Active in all fish sessions.',
   }),
@@ -245,9 +246,9 @@ Register-ArgumentCompleter -Native -CommandName nats, nats.js -ScriptBlock {
 }
 `
 
-export const powershell: ShellName = {
+export const powershell: ShellAdapter = {
   script: powershellScript,
-  place({data}) {
+  locateScript({data}) {
     const file = join(data, 'nats', 'completion.ps1')
     return {file, next: `Add to the file that $PROFILE names: . ${quoteForPowershell(file)}`}
   },
@@ -264,7 +265,7 @@ export const powershell: ShellName = {
 const quoteForPowershell = (word: string) =>
   /^[\w.:/=+-]+$/.test(word) ? word : `'${word.replace(/['\u2018-\u201b]/g, '$&$&')}'`
 
-export const shells: {[name: string]: ShellName} = {bash, zsh, fish, powershell}
+export const shells: {[name: string]: ShellAdapter} = {bash, zsh, fish, powershell}
 
 /** @throws UsageError when $SHELL is not one of these */
 export function currentShell(path = process.env.SHELL ?? ''): string {

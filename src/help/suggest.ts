@@ -1,3 +1,8 @@
+// Hints for an unknown command. The word can be a name in another spelling (`Streams`), a synonym
+// from another program (`describe`), a command of another topic, or a typing error. Suggestions are
+// command lines without `nats`. As in COMMAND_SYNONYMS, the names of commands can be followed by
+// placeholders in capitals and by flags: `cat STREAM --last 10`. The ID '' is that of the root.
+
 import {findSimilarWord, toTypedCommand} from '#core/base/flag-words.ts'
 import {
   COMMAND_ADVICE,
@@ -66,10 +71,10 @@ export function suggest(
   const guide = isHelp && Object.keys(guides).find((name) => name.startsWith(word))
   if (guide) return `did you mean: nats help ${guide}?`
 
-  const known = COMMAND_ADVICE.find(
+  const adviceRow = COMMAND_ADVICE.find(
     (row) => row.topic === id && row.words.split(' ').includes(word),
   )
-  if (known) return known.advice
+  if (adviceRow) return adviceRow.advice
 
   const commands = id ? suggestInTopic(error, root) : suggestFirstWords(error, root)
   const question = commands.length > 0 && `did you mean: nats ${commands.join(' or nats ')}?`
@@ -92,14 +97,15 @@ export function replaceSynonym(
 ): string[] | undefined {
   // In `list streams`, the second word is not an argument.
   const [next = ''] = following
-  if (isHelp || isSecret || (!id && /^\w/.test(next) && findByMeaning(next, root))) return undefined
+  if (isHelp || isSecret || (!id && /^\w/.test(next) && findByNameOrSynonym(next, root)))
+    return undefined
 
   // Only the exact word counts: LOGS in `stream LOGS info` is a name.
-  const [row = ''] =
+  const [ourLine = ''] =
     Object.entries(COMMAND_SYNONYMS).find(
       ([ours, others]) => others.split(' ').includes(word) && hasCommand(topic, ours.split(' ')),
     ) ?? []
-  const names = row.split(' ').filter((name) => !/^[A-Z]+$/.test(name))
+  const names = ourLine.split(' ').filter((name) => !/^[A-Z]+$/.test(name))
   const meant = names.reduce<Node | undefined>((above, name) => above?.children[name], topic)?.id
   // Rows with a topic are for the first word of a line.
   if (!meant || (id && names.length > 1)) return undefined
@@ -111,30 +117,37 @@ export function replaceSynonym(
   return [...argv.slice(0, -following.length - 1), ...names, ...following]
 }
 
+/** Suggestions for an unknown first word of a line. */
 function suggestFirstWords({word, following: [next = '']}: UnknownCommand, root: Node): string[] {
   // `get streams`, as in kubectl, and `bucket ls`.
-  const command = findInTopic(next, word, root) ?? findInTopic(word, next, root)
-  const known = command ?? findByMeaning(word, root)
-  if (known) return [known]
+  const command = findByNounAndVerb(next, word, root) ?? findByNounAndVerb(word, next, root)
+  const meant = command ?? findByNameOrSynonym(word, root)
+  if (meant) return [meant]
 
   // `delete ORDERS` lacks its topic.
-  const verbs = ['stream', 'consumer', 'kv'].flatMap((noun) => findInTopic(noun, word, root) ?? [])
+  const verbs = ['stream', 'consumer', 'kv'].flatMap(
+    (noun) => findByNounAndVerb(noun, word, root) ?? [],
+  )
   return verbs.length > 1 ? verbs : suggestCommands(word, root)
 }
 
+/** Suggestions for an unknown word after a topic. */
 function suggestInTopic(
   {word, following: [next = ''], topic, id}: UnknownCommand,
   root: Node,
 ): string[] {
   const inTopic = (command: string) => `${toTypedCommand(id)} ${command}`
-  const own = findByMeaning(word, topic)
-  if (own) return [inTopic(own)]
+  const meant = findByNameOrSynonym(word, topic)
+  if (meant) return [inTopic(meant)]
 
-  // `stream publish` and `stream consumers`.
-  const isBelow = findBelow(word, topic, 1).length > 0
-  const other =
-    findInTopic(word, next, root) ?? findInTopic(word, 'ls', root) ?? findByMeaning(word, root)
-  if (other && !isBelow && word.length > 2) return [other]
+  // `stream publish` and `stream consumers` mean commands outside of the topic. A command with
+  // exactly this name in a subtopic takes precedence.
+  const isInSubtopic = listPathsBelow(word, topic, 1).length > 0
+  const outsideTopic =
+    findByNounAndVerb(word, next, root) ??
+    findByNounAndVerb(word, 'ls', root) ??
+    findByNameOrSynonym(word, root)
+  if (outsideTopic && !isInSubtopic && word.length > 2) return [outsideTopic]
 
   const similar = suggestCommands(word, topic)
   if (similar.length > 0) return similar.map(inTopic)
@@ -145,18 +158,18 @@ function suggestInTopic(
 }
 
 /** The command for a noun and a verb, each of which may be a word of another program. */
-function findInTopic(noun: string, verb: string, root: Node): string | undefined {
-  const name = findByMeaning(noun, root) ?? ''
+function findByNounAndVerb(noun: string, verb: string, root: Node): string | undefined {
+  const name = findByNameOrSynonym(noun, root) ?? ''
   const topic = root.children[name]
   if (!topic) return undefined
 
   const isList = noun.endsWith('s') && hasWord('get show', verb)
   const meant = isList ? 'ls' : (KUBECTL_VERBS.get(`${verb} ${name}`) ?? verb)
-  const command = findByMeaning(meant, topic)
+  const command = findByNameOrSynonym(meant, topic)
   return command && `${name} ${command}`
 }
 
-const findByMeaning = (word: string, topic: Node) =>
+const findByNameOrSynonym = (word: string, topic: Node) =>
   findByName(word, topic) ?? findSynonym(word, topic)
 
 /** Finds a name or alias, also in capitals or in the plural. */
@@ -167,14 +180,14 @@ function findByName(word: string, topic: Node): string | undefined {
 
 /** The commands below a topic that an unknown word may stand for: `server doctor` for `doctor`. */
 function suggestCommands(word: string, topic: Node): string[] {
-  const inSubtopics = findBelow(word, topic, 1)
+  const inSubtopics = listPathsBelow(word, topic, 1)
   if (inSubtopics.length > MAX_SUGGESTIONS) return []
   if (inSubtopics.length > 0) return inSubtopics
 
-  const similar = findSimilar(word, topic)
+  const similar = correctTypo(word, topic)
   if (similar) return [similar]
 
-  const deeper = findBelow(word, topic, 2)
+  const deeper = listPathsBelow(word, topic, 2)
   return deeper.length > MAX_SUGGESTIONS ? [] : deeper
 }
 
@@ -184,22 +197,22 @@ function findSynonym(word: string, topic: Node): string | undefined {
   return findSynonyms(COMMAND_SYNONYMS, word).find((line) => hasCommand(topic, line.split(' ')))
 }
 
-/** Whether the words begin with the names of a command or topic. */
+/** Whether the words name a command or topic, up to the first placeholder or flag. */
 function hasCommand({children}: Node, [name = '', ...rest]: string[]): boolean {
   const child = children[name]
   return child !== undefined && (!/^[a-z]/.test(rest[0] ?? '') || hasCommand(child, rest))
 }
 
 /** The commands and topics with this name, `depth` topics further down. */
-function findBelow(word: string, topic: Node, depth: number): string[] {
+function listPathsBelow(word: string, topic: Node, depth: number): string[] {
   return listVisible(topic).flatMap(([name, child]) => {
     if (depth === 0) return name === word ? [name] : []
-    return findBelow(word, child, depth - 1).map((path) => `${name} ${path}`)
+    return listPathsBelow(word, child, depth - 1).map((path) => `${name} ${path}`)
   })
 }
 
 /** Corrects a typing error. For a mistyped alias, it returns the name that help shows. */
-function findSimilar(word: string, topic: Node): string | undefined {
+function correctTypo(word: string, topic: Node): string | undefined {
   const visible = listVisible(topic).map(([name]) => name)
   const suggestions = new Map(visible.map((name) => [name, name]))
   for (const [alias, name] of Object.entries(topic.names)) {

@@ -19,8 +19,8 @@ type Wrapper = (...parameters: [unknown, (id: string) => unknown, Module, string
 /** The files from the code cache, by name. */
 const cached: Record<string, Wrapper> = {}
 const loaded = new Map<string, Module>()
-/** The files that the last command has loaded. */
-let used = new Set<string>()
+/** The files for the cache of the last command that uses one. `loadFile` adds to them. */
+let filesToCache = new Set<string>()
 
 const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname']
 const wrap = (name: string) => `function (${PARAMETERS}) { ${readBuildFile(name)}\n}`
@@ -35,14 +35,16 @@ function useCache(command: string): void {
   const wrappers: typeof cached = script.runInThisContext()
   Object.assign(cached, wrappers)
 
+  // Through `filesToCache`, this set grows until `useCache` is called for another command.
   const files = new Set(Object.keys(wrappers))
-  const {size} = files
-  used = files
+  const {size: cachedCount} = files
+  filesToCache = files
 
   process.on('exit', () => {
-    if (files.size > size) {
+    if (files.size > cachedCount) {
       writeCache(name, () => ({source: joinFiles([...files]), code: Buffer.alloc(0)}))
     } else if (script.cachedDataRejected !== false) {
+      // V8 has rejected the code (true), or there was none (undefined).
       writeCache(name, () => ({source, code: script.createCachedData()}))
     }
   })
@@ -57,8 +59,8 @@ const joinFiles = (names: string[]) =>
  * @returns its exports
  */
 function loadFile(name: string): unknown {
-  const known = loaded.get(name)
-  if (known) return known.exports
+  const existing = loaded.get(name)
+  if (existing) return existing.exports
 
   const filename = `${BUILD}/${name}`
   const {compileFunction} = process.getBuiltinModule('node:vm')
@@ -66,7 +68,7 @@ function loadFile(name: string): unknown {
     cached[name] ?? (compileFunction(readBuildFile(name), PARAMETERS, {filename}) as Wrapper)
   const module = {exports: {}}
   loaded.set(name, module)
-  used.add(name)
+  filesToCache.add(name)
   run(module.exports, requireChunk, module, filename, dirname(filename))
   return module.exports
 }

@@ -254,7 +254,7 @@ describe('compared with bash', () => {
     expect(seen).toHaveLength(readable.length)
     const differing = readable.flatMap(({line, steps}, i) => {
       // All commands succeed, so bash skips those after `||`.
-      const runs = steps.filter(({after}) => after !== '||')
+      const runs = steps.filter(({separatorBefore}) => separatorBefore !== '||')
       const expected = runs
         .map(({words}) => `${[...words.slice(1), '\u0001'].join('\0')}\0`)
         .join('')

@@ -1,3 +1,11 @@
+// The state of `nats browse`. A section (keys 1 to 6) has a stack of pages, of which the last one
+// is visible. A page has a view for each of its tabs. A view reads and draws its data; a list
+// asks only for the items that are visible. Actions are command lines that run as in `nats shell`.
+//
+// `LiveView` calls `load` and `draw` in rounds, and `press` for each key. A key that needs other
+// data makes a request, which begins a new round. Until that request is complete, keys that depend
+// on the data are queued, as are the keys after them, and `load` then handles them in order.
+
 import {describeError} from '#core/base/errors.ts'
 import type {Problem} from '#core/output/layout/findings.ts'
 import {cut, pad, textWidth} from '#core/output/layout/width.ts'
@@ -67,32 +75,34 @@ r            Read the data again
 ?            Show the keys
 q            Quit`
 
-/** The state of `nats browse`: a stack of pages with the visible one at its end. */
 export class Browser {
   private readonly options: Options
   private target: BrowseTarget
   private section = 0
   private pages: OpenPage[]
-  private asked: {prompt: Prompt; text: string} | undefined
+  /** The prompt in the status line, with the text that was typed so far. */
+  private openPrompt: {prompt: Prompt; text: string} | undefined
   /** Aborts the search that is running. */
   private search: AbortController | undefined
+  /** A message for the status line until the next key, or ''. */
   private notice = ''
-  private fault = ''
+  /** Why the last `load` failed, or ''. */
+  private loadError = ''
   /** Servers that are down, shown below the title of every page. */
   private alert: Problem | undefined
-  /** The number of the last request for data, and of the last one that is complete. */
-  private requested = 1
-  private completed = 0
+  /** Requests for data are numbered. `load` completes one only if no later one was made. */
+  private latestRequest = 1
+  private completedRequest = 0
+  /** The `performance.now()` before which `load` reads only for a new request. */
   private pausedUntil = 0
-  /** Keys that wait for the requested data: the first one needs it. */
-  private waiting: string[] = []
-  /** Keys must not act on the previous context. */
+  private queuedKeys: string[] = []
+  /** While connecting to another context, keys are queued, so as not to act on this one. */
   private isSwitching = false
 
   constructor(options: Options) {
     this.options = options
     this.target = options.target
-    this.pages = [opened(options.target.sections[0]!)]
+    this.pages = [openPage(options.target.sections[0]!)]
   }
 
   private get page(): OpenPage {
@@ -111,28 +121,28 @@ export class Browser {
 
   /** Reads what is visible, except during the pause after the last reading. */
   async load(): Promise<this> {
-    const request = this.requested
-    if (request === this.completed && performance.now() < this.pausedUntil) return this
+    const request = this.latestRequest
+    if (request === this.completedRequest && performance.now() < this.pausedUntil) return this
 
     const before = process.cpuUsage()
-    let fault = ''
+    let loadError = ''
     try {
       await this.page.view.load(this.size)
     } catch (error) {
       const {message, hint} = describeError(error)
-      fault = hint ? `${message}: ${hint}` : message
+      loadError = hint ? `${message}: ${hint}` : message
     }
 
-    if (request !== this.requested) return this
+    if (request !== this.latestRequest) return this
     const {user, system} = process.cpuUsage(before)
     this.pausedUntil = performance.now() + (PAUSE_FACTOR * (user + system)) / 1000
-    this.fault = fault
+    this.loadError = loadError
     this.alert = this.target.outage?.describe()
-    this.completed = request
+    this.completedRequest = request
 
-    const waiting = this.waiting
-    this.waiting = []
-    for (const key of waiting) this.press(key)
+    const queuedKeys = this.queuedKeys
+    this.queuedKeys = []
+    for (const key of queuedKeys) this.press(key)
     return this
   }
 
@@ -142,12 +152,12 @@ export class Browser {
    * @returns false for one that ends the program
    */
   press(key: string): boolean {
-    if (key === 'resize') return this.request()
-    if (this.asked) return this.type(this.asked, key)
+    if (key === 'resize') return this.requestData()
+    if (this.openPrompt) return this.editPrompt(this.openPrompt, key)
     if (key === 'q' || key === 'ctrl+c') return false
 
-    if (this.isSwitching || (key !== 'escape' && this.waiting.length > 0)) {
-      this.waiting.push(key)
+    if (this.isSwitching || (key !== 'escape' && this.queuedKeys.length > 0)) {
+      this.queuedKeys.push(key)
       return true
     }
 
@@ -158,15 +168,15 @@ export class Browser {
     // the user meant.
     if (
       !view.isReady &&
-      this.completed < this.requested &&
+      this.completedRequest < this.latestRequest &&
       getScrollDistance(key, 1) !== undefined
     ) {
-      this.waiting.push(key)
+      this.queuedKeys.push(key)
       return true
     }
 
     const needsData = view.press(key, this.size)
-    if (needsData !== undefined) return needsData ? this.request() : true
+    if (needsData !== undefined) return needsData ? this.requestData() : true
     return this.runShortcut(key)
   }
 
@@ -174,51 +184,51 @@ export class Browser {
   private runShortcut(key: string): boolean {
     const {view} = this.page
     if (key === 'escape') return this.goBack()
-    if (this.target.sections[Number(key) - 1]) return this.show(Number(key) - 1)
+    if (this.target.sections[Number(key) - 1]) return this.showSection(Number(key) - 1)
 
     const prompt = view.prompts.find((prompt) => prompt.key === key)
     if (prompt) {
-      this.asked = {prompt, text: prompt.initial()}
+      this.openPrompt = {prompt, text: prompt.initial()}
     } else if (key === 'tab') {
       return this.switchTab()
     } else if (key === '?') {
-      return this.open(helpPage(view))
+      return this.pushPage(helpPage(view))
     } else if (key === 'r') {
-      return this.request()
+      return this.requestData()
     } else if (key === 'c') {
-      return this.open(contextList(this.target.place, (name) => void this.switchTo(name)))
+      return this.pushPage(contextList(this.target.place, (name) => void this.switchTo(name)))
     } else if (key === ':') {
       this.options.run('')
-    } else if (this.completed < this.requested) {
-      this.waiting.push(key)
+    } else if (this.completedRequest < this.latestRequest) {
+      this.queuedKeys.push(key)
     } else {
-      this.use(key, view)
+      this.actOnSelection(key, view)
     }
 
     return true
   }
 
   /** Handles a key for the selected item. */
-  private use(key: string, view: View): void {
+  private actOnSelection(key: string, view: View): void {
     const page = key === 'return' ? view.open?.() : undefined
-    if (page) this.open(page)
+    if (page) this.pushPage(page)
     const action = view.actions.find((action) => action.key === key)
     if (action) this.options.run(action.line)
   }
 
-  private type(asked: {prompt: Prompt; text: string}, key: string): true {
-    if (key === 'return') this.apply(asked.prompt, asked.text)
-    if (['return', 'escape', 'ctrl+c'].includes(key)) this.asked = undefined
-    else if (key === 'backspace') asked.text = [...asked.text].slice(0, -1).join('')
-    else if (key === 'ctrl+u') asked.text = ''
-    else if ([...key].length === 1) asked.text += key
+  private editPrompt(openPrompt: {prompt: Prompt; text: string}, key: string): true {
+    if (key === 'return') this.submitPrompt(openPrompt.prompt, openPrompt.text)
+    if (['return', 'escape', 'ctrl+c'].includes(key)) this.openPrompt = undefined
+    else if (key === 'backspace') openPrompt.text = [...openPrompt.text].slice(0, -1).join('')
+    else if (key === 'ctrl+u') openPrompt.text = ''
+    else if ([...key].length === 1) openPrompt.text += key
     return true
   }
 
-  private async apply({apply}: Prompt, text: string): Promise<void> {
+  private async submitPrompt({apply}: Prompt, text: string): Promise<void> {
     const search = new AbortController()
     // The next keys wait for the result.
-    this.requested++
+    this.latestRequest++
 
     try {
       const searching = apply(text, search.signal)
@@ -229,13 +239,13 @@ export class Browser {
     }
 
     if (this.search === search) this.search = undefined
-    this.request()
+    this.requestData()
   }
 
   /** Replaces everything on the screen by another context, if it can be reached. */
   private async switchTo(context: string): Promise<void> {
     this.isSwitching = true
-    this.requested++
+    this.latestRequest++
     this.notice = `Connecting to ${context} …`
 
     try {
@@ -243,41 +253,42 @@ export class Browser {
       this.notice = ''
       this.alert = undefined
       this.section = 0
-      this.pages = [opened(this.target.sections[0]!)]
+      this.pages = [openPage(this.target.sections[0]!)]
     } catch (error) {
       const {message, hint} = describeError(error)
       this.notice = hint ? `${message}: ${hint}` : message
       // The waiting keys were meant for the other context.
-      this.waiting = []
+      this.queuedKeys = []
     }
 
     this.isSwitching = false
-    this.request()
+    this.requestData()
   }
 
-  private request(): true {
-    this.requested++
+  private requestData(): true {
+    this.latestRequest++
     this.options.refresh()
     return true
   }
 
-  private show(section: number): true {
+  private showSection(section: number): true {
     this.section = section
-    this.pages = [opened(this.target.sections[section]!)]
-    return this.request()
+    this.pages = [openPage(this.target.sections[section]!)]
+    return this.requestData()
   }
 
-  private open(page: BrowsePage): true {
-    this.pages.push(opened(page))
-    return this.request()
+  private pushPage(page: BrowsePage): true {
+    this.pages.push(openPage(page))
+    return this.requestData()
   }
 
+  /** Drops the queued keys. Stops a search if there is one, and otherwise closes the page. */
   private goBack(): true {
-    this.waiting = []
+    this.queuedKeys = []
     this.search?.abort()
     if (this.search || this.pages.length === 1) return true
     this.pages.pop()
-    return this.request()
+    return this.requestData()
   }
 
   private switchTab(): true {
@@ -285,8 +296,8 @@ export class Browser {
     const labels = Object.keys(page.tabs)
     if (labels.length === 1) return true
     const tab = labels[(labels.indexOf(page.tab) + 1) % labels.length]!
-    this.pages.splice(-1, 1, opened(page, tab))
-    return this.request()
+    this.pages.splice(-1, 1, openPage(page, tab))
+    return this.requestData()
   }
 
   draw(): Text {
@@ -297,11 +308,11 @@ export class Browser {
       i === this.section ? styles.inverse(`[${i + 1} ${title}]`) : ` ${i + 1} ${title} `,
     )
     const drawn = page.view.draw(size, styles)
-    const reason = this.reason().split('\n')
+    const explanation = this.explainEmptyView().split('\n')
     const lines =
       drawn.length > 0
         ? drawn
-        : reason.flatMap((line) => wrap(line, size.width)).slice(0, size.height)
+        : explanation.flatMap((line) => wrap(line, size.width)).slice(0, size.height)
     const space = Array.from({length: Math.max(0, size.height - lines.length)}, () => '')
 
     return join(
@@ -317,13 +328,13 @@ export class Browser {
     )
   }
 
-  /** Why there is nothing to show. */
-  private reason(): string {
-    if (this.completed < this.requested) return 'Reading …'
-    if (!this.fault) return this.page.view.empty
-    return `${this.fault}\n\nPress r to try again, c for another context, or 5 for the servers.`
+  private explainEmptyView(): string {
+    if (this.completedRequest < this.latestRequest) return 'Reading …'
+    if (!this.loadError) return this.page.view.empty
+    return `${this.loadError}\n\nPress r to try again, c for another context, or 5 for the servers.`
   }
 
+  /** The titles of the pages, of which the first are left out if needed, and the place. */
   private title(): string {
     const {page, pages, target} = this
     // The user must always see which server a key changes, so the title is shortened instead.
@@ -347,24 +358,24 @@ export class Browser {
     return `${pad(title, width)}  ${place}`
   }
 
-  private status(isDrawn: boolean): Text {
-    const {asked, notice, fault} = this
+  private status(hasContent: boolean): Text {
+    const {openPrompt, notice, loadError} = this
     const {red, yellow, bold} = this.options.styles
-    if (asked) return styled`${bold(`${asked.prompt.label}:`)} ${asked.text}▏`
+    if (openPrompt) return styled`${bold(`${openPrompt.prompt.label}:`)} ${openPrompt.text}▏`
     if (this.search) return 'Searching … (escape stops)'
 
     const {problem} = this.page.view
-    if (notice || (isDrawn && fault)) return red(this.folded(notice || fault))
+    if (notice || (hasContent && loadError)) return red(this.fitToStatusLines(notice || loadError))
     if (!problem) return ''
 
     const {severity, evidence} = problem
     return severity === 'critical'
-      ? red(this.folded(`CRITICAL: ${evidence}`))
-      : yellow(this.folded(toWarning(evidence).text))
+      ? red(this.fitToStatusLines(`CRITICAL: ${evidence}`))
+      : yellow(this.fitToStatusLines(toWarning(evidence).text))
   }
 
   /** Breaks a text into the lines for the status. */
-  private folded(text: string): string {
+  private fitToStatusLines(text: string): string {
     const {width} = this.size
     const [first = '', ...others] = wrap(text.replaceAll('\n', ' '), width, textWidth)
     if (statusLines() === 1) return cut([first, ...others].join(' '), width)
@@ -374,10 +385,10 @@ export class Browser {
 
   /** Descriptions of the keys, as many as fit in a line. */
   keys(): string[] {
-    if (this.asked) return ['return: apply', 'escape: cancel']
+    if (this.openPrompt) return ['return: apply', 'escape: cancel']
 
     const {view} = this.page
-    const own = [
+    const optional = [
       ...(view.open ? ['return: open'] : []),
       ...view.prompts.map(({key}) => `${key}: ${KEYS[key]}`),
       ...(view.keys.length > 0 ? ['s: sort'] : []),
@@ -386,12 +397,13 @@ export class Browser {
     ]
 
     const always = ['?: keys', 'q: quit']
-    while (own.length > 0 && [...own, ...always].join('  ').length > this.size.width) own.pop()
-    return [...own, ...always]
+    while (optional.length > 0 && [...optional, ...always].join('  ').length > this.size.width)
+      optional.pop()
+    return [...optional, ...always]
   }
 }
 
-const opened = (page: BrowsePage, tab = Object.keys(page.tabs)[0]!): OpenPage => ({
+const openPage = (page: BrowsePage, tab = Object.keys(page.tabs)[0]!): OpenPage => ({
   ...page,
   tab,
   view: page.tabs[tab]!(),
@@ -399,13 +411,13 @@ const opened = (page: BrowsePage, tab = Object.keys(page.tabs)[0]!): OpenPage =>
 
 /** All keys, with what they do for the selected item. */
 function helpPage({prompts, keys, actions}: View): BrowsePage {
-  const own = [
-    ...prompts.map(({key, label}) => `${key.padEnd(12)} ${capital(KEYS[key])}: ${label}`),
-    ...actions.map(({key, line}) => `${key.padEnd(12)} ${capital(KEYS[key])}: nats ${line}`),
+  const described = [
+    ...prompts.map(({key, label}) => `${key.padEnd(12)} ${capitalize(KEYS[key])}: ${label}`),
+    ...actions.map(({key, line}) => `${key.padEnd(12)} ${capitalize(KEYS[key])}: nats ${line}`),
   ]
-  const here = [...own, ...keys]
+  const here = [...described, ...keys]
   const text = here.length > 0 ? `${HELP}\n\nHere:\n${here.join('\n')}` : HELP
   return createPage('Keys', () => new TextView(async () => text))
 }
 
-const capital = (word: string): string => `${word[0]!.toUpperCase()}${word.slice(1)}`
+const capitalize = (word: string): string => `${word[0]!.toUpperCase()}${word.slice(1)}`

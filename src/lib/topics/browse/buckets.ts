@@ -25,7 +25,7 @@ import {readHistory, scanKeys} from '#topics/kv/scan.ts'
 import {readContents} from '#topics/object/contents.ts'
 import type {StoredMeta} from '#topics/object/meta.ts'
 import {renderObject} from '#topics/object/render.ts'
-import {byProblem, completeList, type ListSource, ListView} from './list.ts'
+import {byProblem, type ListSource, ListView, wholeListSource} from './list.ts'
 import {describeState, getLeader} from './rows.ts'
 import {findWorstProblem, streamSource} from './stream-source.ts'
 import {readable, TextView} from './text.ts'
@@ -125,7 +125,7 @@ const PREVIEW = 200
 
 /** Adds the values of visible keys. A revision never changes, so it is read once. */
 function valueReader(api: JetStreamApi, bucket: string): (keys: Key[]) => Promise<Key[]> {
-  let known = new Map<Integer, Promise<string | undefined>>()
+  let previews = new Map<Integer, Promise<string | undefined>>()
   const read = async ({revision, size}: Key) => {
     if (size > MAX_VALUE) return undefined
     const stored = await getMessage(api, toStreamName(KV, bucket), {seq: revision})
@@ -133,8 +133,8 @@ function valueReader(api: JetStreamApi, bucket: string): (keys: Key[]) => Promis
   }
 
   return async (keys) => {
-    known = new Map(keys.map((key) => [key.revision, known.get(key.revision) ?? read(key)]))
-    return Promise.all(keys.map(async (key) => ({...key, value: await known.get(key.revision)})))
+    previews = new Map(keys.map((key) => [key.revision, previews.get(key.revision) ?? read(key)]))
+    return Promise.all(keys.map(async (key) => ({...key, value: await previews.get(key.revision)})))
   }
 }
 
@@ -164,14 +164,14 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
 }
 
 function keyPage(api: JetStreamApi, decoder: Decoder, name: string): BrowsePage {
-  const source = completeList<Key>({
+  const source = wholeListSource<Key>({
     head: ['Key', 'Value', 'Size', 'Revision', 'Created'],
     layout: {main: 'Value', shorten: ['Key'], drop: ['Revision', 'Created', 'Size']},
     empty: 'This bucket has no keys. Press a to add one.',
     orders: {name: undefined, 'last change': ({revision}) => revision, size: ({size}) => size},
     name: ({key}) => key,
     read: async (filter) => readKeys(await Bucket.open(api, name), filter),
-    complete: valueReader(api, name),
+    addDetails: valueReader(api, name),
     actions: [{key: 'a', line: `${formatCommandLine('kv put', name)} `}],
     item: ({key, value = '', revision, created, size}) => {
       const actions: KeyAction[] = [
@@ -214,7 +214,7 @@ async function describeKey(
 }
 
 function objectPage(api: JetStreamApi, bucket: string): BrowsePage {
-  const source = completeList<StoredMeta>({
+  const source = wholeListSource<StoredMeta>({
     head: ['Name', 'Size', 'Stored', 'Description'],
     layout: {main: 'Description', shorten: ['Name'], drop: ['Description', 'Stored']},
     empty: 'This object store is empty. Press a to upload a file.',

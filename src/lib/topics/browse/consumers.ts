@@ -13,7 +13,7 @@ import {type Problem, worstFirst} from '#core/output/layout/findings.ts'
 import {sparkline} from '#core/output/live/progress.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {renderConsumerInfo} from '#topics/consumer/info.ts'
-import {byProblem, completeList, type ListSource} from './list.ts'
+import {byProblem, type ListSource, wholeListSource} from './list.ts'
 import {MessageView} from './messages.ts'
 import {describeState, formatRate, getLag, getLeader, newLeader, trackRates} from './rows.ts'
 import {readConsumers, readInfo} from './stream-source.ts'
@@ -28,7 +28,7 @@ export function consumerList(api: JetStreamApi, decoder: Decoder, stream: string
   const lags = new Map<string, number[]>()
   const observe = createObserver(api)
   let progressProblems: HealthProblem[] = []
-  return completeList<ConsumerInfo>({
+  return wholeListSource<ConsumerInfo>({
     head: [
       'Name',
       'Lag',

@@ -2,7 +2,7 @@ import {maskServerUrls} from '#core/base/secrets.ts'
 import {READ_ONLY} from '#core/connection/context-store/context.ts'
 import {listContexts} from '#core/connection/context-store/store.ts'
 import {textSettings} from '#core/connection/settings/settings.ts'
-import {completeList, ListView} from './list.ts'
+import {ListView, wholeListSource} from './list.ts'
 import {type BrowsePage, createPage} from './view.ts'
 
 /**
@@ -12,7 +12,7 @@ import {type BrowsePage, createPage} from './view.ts'
  */
 export function contextList(place: string, use: (name: string) => void): BrowsePage {
   const inUse = place.replace(READ_ONLY, '')
-  const source = completeList<{
+  const source = wholeListSource<{
     name: string
     servers: string
     description: string

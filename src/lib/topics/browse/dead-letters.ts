@@ -8,7 +8,7 @@ import {type Letter, readLetters} from '#topics/dead-letters/letters.ts'
 import {readMessages} from '#topics/dead-letters/messages.ts'
 import {type LetterSummary, toLetterSummary} from '#topics/dead-letters/record.ts'
 import {formatReason} from '#topics/dead-letters/render.ts'
-import {completeList, type ListSource} from './list.ts'
+import {type ListSource, wholeListSource} from './list.ts'
 import {MessageView} from './messages.ts'
 import {createPage, type KeyAction} from './view.ts'
 
@@ -18,14 +18,14 @@ const reporter = SILENT
  * The dead letters in a stream. To show subjects, the messages of visible dead letters are read.
  */
 export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): ListSource =>
-  completeList<Letter & Partial<LetterSummary>>({
+  wholeListSource<Letter & Partial<LetterSummary>>({
     head: ['ID', 'Given Up', 'Stream', 'Consumer', 'Subject', 'Deliveries', 'Reason'],
     layout: {main: 'Subject', shorten: ['Reason', 'Consumer', 'Stream'], drop: ['Deliveries']},
     empty: 'There are no dead letters.',
     orders: {newest: ({id}) => id, stream: undefined},
     name: ({stream, consumer, id}) => `${stream} ${consumer} ${id}`,
     read: async () => readLetters(api, [await readStore(api, store)], reporter),
-    async complete(letters) {
+    async addDetails(letters) {
       const found = new Map<Letter, LetterSummary>()
       for await (const one of readMessages(api, letters, reporter)) {
         found.set(one.letter, toLetterSummary(one))

@@ -40,15 +40,21 @@ export type ListSource = {
   actions?: KeyAction[]
 }
 
-/** A list of any length. It reads only the visible part. */
+/**
+ * A list of any length. It asks its source only for the window, which is the part that fits on the
+ * screen. Positions count from the beginning of the whole list.
+ */
 export class ListView implements View {
   private readonly source: ListSource
-  private found: ListResult & {first: number} = {items: [], total: 0, order: '', first: 0}
-  private latest: Query | undefined
-  /** Whether the items belong to an earlier filter or order. */
-  private isOld = true
-  private first = 0
-  /** Position in the whole list. */
+  /** The window that was read last. After scrolling, `first` differs from `firstVisible`. */
+  private loaded: ListResult & {first: number} = {items: [], total: 0, order: '', first: 0}
+  /** Loads can overlap. The results of earlier queries are dropped. */
+  private latestQuery: Query | undefined
+  /** Whether nothing was read yet for the current filter and order. */
+  private isStale = true
+  /** The position at which the window should begin. */
+  private firstVisible = 0
+  /** The position of the selected item. */
   private selected = 0
   private filter = ''
   private order: string | undefined
@@ -57,18 +63,18 @@ export class ListView implements View {
     this.source = source
   }
 
-  private get item(): Item | undefined {
-    return this.isOld ? undefined : this.found.items[this.selected - this.found.first]
+  private get selectedItem(): Item | undefined {
+    return this.isStale ? undefined : this.loaded.items[this.selected - this.loaded.first]
   }
 
   get isReady(): boolean {
-    return !this.isOld
+    return !this.isStale
   }
 
   get caption(): string {
-    const {filter, found} = this
+    const {filter, loaded} = this
     const matching = filter ? ` with "${filter}"` : ''
-    return `${formatNumber(found.total)}${matching}${found.order && `, by ${found.order}`}`
+    return `${formatNumber(loaded.total)}${matching}${loaded.order && `, by ${loaded.order}`}`
   }
 
   get empty(): string {
@@ -81,12 +87,12 @@ export class ListView implements View {
       key: '/',
       label: 'text or pattern',
       initial: () => this.filter,
-      apply: (text) => this.select({filter: text.trim()}),
+      apply: (text) => this.changeQuery({filter: text.trim()}),
     },
   ]
 
   get actions(): KeyAction[] {
-    return [...(this.source.actions ?? []), ...(this.item?.actions ?? [])]
+    return [...(this.source.actions ?? []), ...(this.selectedItem?.actions ?? [])]
   }
 
   get keys(): string[] {
@@ -94,33 +100,35 @@ export class ListView implements View {
   }
 
   get problem(): Problem | undefined {
-    return this.item?.problem
+    return this.selectedItem?.problem
   }
 
   open(): BrowsePage | undefined {
-    return this.item?.open?.()
+    return this.selectedItem?.open?.()
   }
 
   async load(size: Size): Promise<void> {
-    const {first, filter, order} = this
+    const {firstVisible: first, filter, order} = this
     const query = {first, count: countVisibleRows(size), filter, order}
-    this.latest = query
-    const found = await this.source.read(query)
-    if (this.latest !== query) return
+    this.latestQuery = query
+    const result = await this.source.read(query)
+    if (this.latestQuery !== query) return
 
-    const name = this.item?.name
-    const wasVisible = this.found.first === first
-    this.found = {...found, first}
-    this.isOld = false
+    const selectedName = this.selectedItem?.name
+    const isSameWindow = this.loaded.first === first
+    this.loaded = {...result, first}
+    this.isStale = false
 
     // Keep the item selected if it has moved, unless the user has scrolled.
-    const moved = wasVisible ? found.items.findIndex((item) => item.name === name) : -1
-    if (moved >= 0) this.selected = first + moved
-    if (this.move(0, size)) await this.load(size)
+    const newIndex = isSameWindow
+      ? result.items.findIndex((item) => item.name === selectedName)
+      : -1
+    if (newIndex >= 0) this.selected = first + newIndex
+    if (this.moveSelection(0, size)) await this.load(size)
   }
 
   draw({width}: Size, styles: Styles): Text[] {
-    const {items, first} = this.found
+    const {items, first} = this.loaded
     if (items.length === 0) return []
 
     const rows = items.map(({cells, problem}) => ({cells, severity: problem?.severity}))
@@ -128,45 +136,45 @@ export class ListView implements View {
       ...this.source.layout,
       width,
       styles,
-      selected: this.isOld ? -1 : this.selected - first,
+      selected: this.isStale ? -1 : this.selected - first,
     })
   }
 
   press(key: string, size: Size): boolean | undefined {
     const distance = getScrollDistance(key, countVisibleRows(size))
-    if (distance !== undefined) return this.move(distance, size)
+    if (distance !== undefined) return this.moveSelection(distance, size)
 
     const {orders} = this.source
     if (key === 's') {
-      const present = this.order ?? this.found.order
-      this.select({order: orders[(orders.indexOf(present) + 1) % orders.length]!})
+      const present = this.order ?? this.loaded.order
+      this.changeQuery({order: orders[(orders.indexOf(present) + 1) % orders.length]!})
       return true
     }
 
     if (key !== 'escape' || !this.filter) return undefined
-    this.select({filter: ''})
+    this.changeQuery({filter: ''})
     return true
   }
 
   /** Changes the filter or the order, and starts again from the first item. */
-  private select(changes: {filter?: string; order?: string}): void {
+  private changeQuery(changes: {filter?: string; order?: string}): void {
     Object.assign(this, changes)
-    this.isOld = true
-    this.first = 0
+    this.isStale = true
+    this.firstVisible = 0
     this.selected = 0
   }
 
-  /** Returns whether other items have become visible. */
-  private move(distance: number, size: Size): boolean {
-    const {first} = this
+  /** Keeps the selection inside the list, and scrolls to it. Returns whether the window moved. */
+  private moveSelection(distance: number, size: Size): boolean {
+    const {firstVisible: previous} = this
     const lines = countVisibleRows(size)
-    this.selected = Math.max(0, Math.min(this.selected + distance, this.found.total - 1))
-    this.first = Math.max(
+    this.selected = Math.max(0, Math.min(this.selected + distance, this.loaded.total - 1))
+    this.firstVisible = Math.max(
       0,
-      Math.min(first, this.selected, this.found.total - lines),
+      Math.min(previous, this.selected, this.loaded.total - lines),
       this.selected - lines + 1,
     )
-    return this.first !== first
+    return this.firstVisible !== previous
   }
 }
 
@@ -213,34 +221,34 @@ export const byProblem = (problem: Problem | undefined, size: Integer = 0): [Int
 export const matchesFilter = (name: string, filter: string): boolean =>
   hasWildcard(filter) ? covers(filter, name) : name.toLowerCase().includes(filter.toLowerCase())
 
-type Complete<T> = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
+type WholeListOptions<T> = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
   /** The first one is the default. */
   orders: SortOrders<T>
   name: (value: T) => string
   read: (filter: string) => Promise<T[]>
   item: (value: T) => Omit<Item, 'name'>
   /** Reads more about the visible values. */
-  complete?: (values: T[]) => Promise<T[]>
+  addDetails?: (values: T[]) => Promise<T[]>
 }
 
-/** A list that is read completely each time. */
-export const completeList = <T>({
+/** A source that reads the whole list each time, and filters and sorts it here. */
+export const wholeListSource = <T>({
   orders,
   name,
   read,
   item,
-  complete,
+  addDetails,
   ...source
-}: Complete<T>): ListSource => ({
+}: WholeListOptions<T>): ListSource => ({
   ...source,
   orders: Object.keys(orders),
   async read({first, count, filter, order = Object.keys(orders)[0]!}) {
-    const found = (await read(filter)).filter((value) => matchesFilter(name(value), filter))
-    const visible = sortBy(found, orders[order], name).slice(first, first + count)
-    const shown = (await complete?.(visible)) ?? visible
+    const matching = (await read(filter)).filter((value) => matchesFilter(name(value), filter))
+    const visible = sortBy(matching, orders[order], name).slice(first, first + count)
+    const shown = (await addDetails?.(visible)) ?? visible
     return {
       items: shown.map((value) => ({name: name(value), ...item(value)})),
-      total: found.length,
+      total: matching.length,
       order,
     }
   },

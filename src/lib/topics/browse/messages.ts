@@ -56,17 +56,19 @@ export class MessageView implements View {
   private readonly api: JetStreamApi
   private readonly decoder: Decoder
   private readonly stream: string
+  /** Undefined until the first `load` is complete. */
   private rows: Row[] | undefined
-  /** Whether the rows belong to an earlier place. */
-  private isOld = true
+  /** Whether nothing was read since the last `goTo`, or at all. */
+  private isStale = true
+  /** The index of the selected row. */
   private selected = 0
   private place: Place
   private readonly options: Options
-  /** Only messages on this subject, as the user typed it. */
+  /** The subject that the user typed, or ''. It replaces `options.subjects`. */
   private subject = ''
-  /** The place, the subjects and the state of the stream for which the rows were read, as JSON. */
-  private shown = ''
-  private searched = ''
+  /** All that the rows depend on, as JSON. While that is the same, they are not read again. */
+  private loadedKey = ''
+  private lastSearch = ''
 
   constructor(api: JetStreamApi, decoder: Decoder, stream: string, options: Options = {}) {
     this.api = api
@@ -76,8 +78,8 @@ export class MessageView implements View {
     this.place = options.next ? 'next' : 'newest'
   }
 
-  private get row(): Row | undefined {
-    return this.isOld ? undefined : this.rows?.[this.selected]
+  private get selectedRow(): Row | undefined {
+    return this.isStale ? undefined : this.rows?.[this.selected]
   }
 
   private get subjects(): string[] {
@@ -110,7 +112,7 @@ export class MessageView implements View {
         const subject = text.trim()
         if (subject) checkSubject(subject, 'subject', {wildcards: true})
         this.subject = subject
-        this.go('newest')
+        this.goTo('newest')
       },
     },
     {
@@ -123,13 +125,13 @@ export class MessageView implements View {
         const {lastSequence: last} = await stateFromLeader(api, stream)
         // For other sequences beyond the end, the newest messages are shown.
         checkPosition(from, {stream, last}, SILENT)
-        this.go({from})
+        this.goTo({from})
       },
     },
     {
       key: 'f',
       label: 'text',
-      initial: () => this.searched,
+      initial: () => this.lastSearch,
       apply: (text, interrupt) => this.find(text, interrupt),
     },
   ]
@@ -141,22 +143,28 @@ export class MessageView implements View {
       key: 'a',
       line: `${isExact ? formatCommandLine('publish', subject) : 'publish'} `,
     }
-    if (!this.row) return [add]
+    if (!this.selectedRow) return [add]
     return [
-      {key: 'd', line: formatCommandLine('stream rmm', this.stream, String(this.row.sequence))},
+      {
+        key: 'd',
+        line: formatCommandLine('stream rmm', this.stream, String(this.selectedRow.sequence)),
+      },
       add,
     ]
   }
 
   open(): BrowsePage | undefined {
-    const {row} = this
+    const {selectedRow: row} = this
     return (
       row &&
-      createPage(`${row.sequence}`, () => new TextView(() => this.read(row.sequence), this.actions))
+      createPage(
+        `${row.sequence}`,
+        () => new TextView(() => this.describeMessage(row.sequence), this.actions),
+      )
     )
   }
 
-  private async read(sequence: Integer): Promise<string> {
+  private async describeMessage(sequence: Integer): Promise<string> {
     const stored = await getMessage(this.api, this.stream, {seq: sequence})
     if (!stored) throw new NotFoundError(`message ${sequence} was deleted`)
     const message = toMessage(stored)
@@ -165,13 +173,14 @@ export class MessageView implements View {
   }
 
   async load(size: Size): Promise<void> {
-    const {api, stream, subjects, place: shown} = this
+    const {api, stream, subjects, place: requestedPlace} = this
     const count = Math.max(1, size.height - 1)
-    const place = shown === 'next' ? {from: {sequence: await this.options.next!()}} : shown
+    const resolvedPlace =
+      requestedPlace === 'next' ? {from: {sequence: await this.options.next!()}} : requestedPlace
     const state = await stateFromLeader(api, stream)
     const {firstSequence, lastSequence, messages} = state
-    const wanted = toJson([place, subjects, count, firstSequence, lastSequence, messages])
-    if (wanted === this.shown && !this.isOld) return
+    const key = toJson([resolvedPlace, subjects, count, firstSequence, lastSequence, messages])
+    if (key === this.loadedKey && !this.isStale) return
 
     const rows: Row[] = []
     const message: Receiver['message'] = (frame, delivered) => {
@@ -183,7 +192,7 @@ export class MessageView implements View {
       )
     }
 
-    const start = await this.startOf(place, count, state)
+    const start = await this.startOf(resolvedPlace, count, state)
     if (messages > 0 && !('sequence' in start && start.sequence > lastSequence)) {
       await readSlice(
         api,
@@ -193,22 +202,25 @@ export class MessageView implements View {
       )
     }
 
-    if (shown !== this.place || subjects[0] !== this.subjects[0]) return
-    if (rows.length === 0 && typeof shown === 'object') {
-      this.go('newest')
+    // The user has moved on meanwhile.
+    if (requestedPlace !== this.place || subjects[0] !== this.subjects[0]) return
+    // There are no messages at this position, for example after paging beyond the end.
+    if (rows.length === 0 && typeof requestedPlace === 'object') {
+      this.goTo('newest')
       return this.load(size)
     }
 
-    const selected = rows.findIndex(({sequence}) => sequence === this.row?.sequence)
-    if (this.isOld) this.selected = selectedAt(shown, rows)
-    else if (selected >= 0) this.selected = selected
+    const newIndex = rows.findIndex(({sequence}) => sequence === this.selectedRow?.sequence)
+    if (this.isStale) this.selected = chooseSelection(requestedPlace, rows)
+    else if (newIndex >= 0) this.selected = newIndex
 
     this.selected = Math.max(0, Math.min(this.selected, rows.length - 1))
     this.rows = rows
-    this.shown = wanted
-    this.isOld = false
+    this.loadedKey = key
+    this.isStale = false
   }
 
+  /** Where to begin reading, to get the `count` messages of a place. */
   private async startOf(
     place: Exclude<Place, 'next'>,
     count: number,
@@ -220,6 +232,8 @@ export class MessageView implements View {
     const end = place === 'newest' ? lastSequence : minus(place.before, 1)
     if (end < firstSequence) return {sequence: firstSequence}
 
+    // `startOfLast` is given the state of a stream that ends at `end`. Without gaps, the number
+    // of messages is reduced to match, because it would otherwise assume that there are gaps.
     const messages = hasNoGaps(state) ? minus(plus(end, 1), firstSequence) : state.messages
     return {
       sequence: await startOfLast(this.api, this.stream, this.subjects, count, {
@@ -237,7 +251,7 @@ export class MessageView implements View {
       cells: [String(sequence), dateTime(new Date(time)), subject, bytes(size), body],
     }))
     const head = ['Sequence', 'Time', 'Subject', 'Size', 'Body']
-    const selected = this.isOld ? -1 : this.selected
+    const selected = this.isStale ? -1 : this.selected
 
     return renderList(head, rows, {
       width,
@@ -253,41 +267,41 @@ export class MessageView implements View {
   press(key: string, {height}: Size): boolean | undefined {
     const distance = getScrollDistance(key, height - 1)
     if (distance === undefined) return undefined
-    if (!this.rows || this.isOld) return false
+    if (!this.rows || this.isStale) return false
 
     const first = this.rows[0]
     const last = this.rows.at(-1)
-    const next = this.selected + distance
-    if (distance === -Infinity) return this.go({from: {sequence: 1}})
-    if (distance === Infinity) return this.go('newest')
-    if (next < 0 && first && this.selected === 0) return this.go({before: first.sequence})
+    const targetIndex = this.selected + distance
+    if (distance === -Infinity) return this.goTo({from: {sequence: 1}})
+    if (distance === Infinity) return this.goTo('newest')
+    if (targetIndex < 0 && first && this.selected === 0) return this.goTo({before: first.sequence})
     if (
-      next >= this.rows.length &&
+      targetIndex >= this.rows.length &&
       last &&
       this.selected === this.rows.length - 1 &&
       this.place !== 'newest'
     ) {
-      return this.go({from: {sequence: plus(last.sequence, 1)}})
+      return this.goTo({from: {sequence: plus(last.sequence, 1)}})
     }
 
-    this.selected = Math.max(0, Math.min(next, this.rows.length - 1))
+    this.selected = Math.max(0, Math.min(targetIndex, this.rows.length - 1))
     // New messages must not move the selected one.
-    if (this.place === 'newest' && next < this.rows.length - 1) {
+    if (this.place === 'newest' && targetIndex < this.rows.length - 1) {
       this.place = {from: {sequence: first!.sequence}}
     }
 
     return false
   }
 
-  private go(place: Place): true {
+  private goTo(place: Place): true {
     this.place = place
-    this.isOld = true
+    this.isStale = true
     return true
   }
 
   /** Goes to the next message that contains a text. */
   private async find(text: string, interrupt: AbortSignal): Promise<void> {
-    this.searched = text
+    this.lastSearch = text
     const {api, stream, subjects} = this
     const matches = compileMatcher({
       pattern: text,
@@ -297,7 +311,7 @@ export class MessageView implements View {
     })
 
     const {lastSequence} = await stateFromLeader(api, stream)
-    const after = this.row?.sequence ?? 0
+    const after = this.selectedRow?.sequence ?? 0
 
     let found: Integer | undefined
     const message: Receiver['message'] = (frame, delivered) => {
@@ -310,7 +324,7 @@ export class MessageView implements View {
     const slice = {stream, subjects, start: {sequence: plus(after, 1)}, end: lastSequence}
     if (after < lastSequence) await readSlice(api, slice, {message}, {reporter: SILENT, interrupt})
     if (found !== undefined) {
-      this.go({from: {sequence: found}})
+      this.goTo({from: {sequence: found}})
     } else if (!interrupt.aborted) {
       throw new NotFoundError(`no message after ${formatNumber(after)} contains "${text}"`)
     }
@@ -318,7 +332,7 @@ export class MessageView implements View {
 }
 
 /** The message to select after going to a place. */
-function selectedAt(place: Place, rows: Row[]): number {
+function chooseSelection(place: Place, rows: Row[]): number {
   if (place === 'newest') return rows.length - 1
   return place === 'next' || 'from' in place
     ? 0

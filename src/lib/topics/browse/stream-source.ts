@@ -86,6 +86,7 @@ export function streamSource(api: JetStreamApi, options: StreamListOptions): Lis
     }
   })
 
+  /** The sorted names. `key` is the order and filter that they are for. */
   let ranking = {key: '', names: [] as string[], validUntil: 0}
 
   const readAll = async (names: string[]) => {
@@ -131,12 +132,12 @@ export function streamSource(api: JetStreamApi, options: StreamListOptions): Lis
 
 /** Keeps what `read` returns for a short time. */
 function cacheBriefly<T>(read: (name: string) => Promise<T>): (name: string) => Promise<T> {
-  const known = new Map<string, {result: Promise<T>; at: number}>()
+  const cache = new Map<string, {result: Promise<T>; at: number}>()
   return (name) => {
-    const last = known.get(name)
+    const last = cache.get(name)
     if (last && performance.now() - last.at < RECENT_MS) return last.result
     const result = read(name)
-    known.set(name, {result, at: performance.now()})
+    cache.set(name, {result, at: performance.now()})
     return result
   }
 }
@@ -184,6 +185,7 @@ export function findWorstProblem(stream: StreamSnapshot): Problem | undefined {
   const {info, consumers, observation, origin, problem} = stream
   if (!info) return {severity: 'critical', evidence: problem ?? ''}
   if (problem) return {severity: 'warning', evidence: problem}
+  // `readConsumers` leaves `created` empty for a consumer that cannot be reached.
   const silent = consumers.find(({created}) => !created)
   if (silent) return {severity: 'critical', evidence: `${silent.name} cannot be reached`}
   const setup = createLintSetup(info, consumers, {observation, origin})

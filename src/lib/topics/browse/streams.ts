@@ -10,7 +10,7 @@ import {formatNumber, bytes as size} from '#core/output/human.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
 import {consumerList} from './consumers.ts'
 import {letterList} from './dead-letters.ts'
-import {byProblem, completeList, type ListSource, ListView} from './list.ts'
+import {byProblem, type ListSource, ListView, wholeListSource} from './list.ts'
 import {MessageView} from './messages.ts'
 import {describeState, formatRate, getLag, getLeader, newLeader} from './rows.ts'
 import {
@@ -143,7 +143,7 @@ function throttleRead<T>(read: () => Promise<T>): () => Promise<T> {
 }
 
 const subjectList = (api: JetStreamApi, decoder: Decoder, stream: string): ListSource =>
-  completeList<Subject>({
+  wholeListSource<Subject>({
     head: ['Subject', 'Messages'],
     orders: {name: undefined, messages: ({messages}) => messages},
     name: ({name}) => name,

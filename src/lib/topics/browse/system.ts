@@ -10,7 +10,7 @@ import {renderServerInfo} from '#topics/server/info.ts'
 import {toServerRow as serverRow} from '#topics/server/list.ts'
 import {matchStats, renderInfo} from '#topics/service/info.ts'
 import {Services, type Stats} from '#topics/service/services.ts'
-import {completeList, ListView} from './list.ts'
+import {ListView, wholeListSource} from './list.ts'
 import {readStatistics} from './outage.ts'
 import {TextView} from './text.ts'
 import {type BrowsePage, createPage} from './view.ts'
@@ -40,7 +40,7 @@ export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
     return renderInfo(matchStats(infos.instances, stats.instances).instances)
   }
 
-  const source = completeList<Service>({
+  const source = wholeListSource<Service>({
     head: [
       'Name',
       'Version',
@@ -99,7 +99,7 @@ export function serverList(servers: Servers): BrowsePage {
     return answers.map(({server, data}) => renderServerInfo(server, data)).join('\n')
   }
 
-  const source = completeList<ListedServer>({
+  const source = wholeListSource<ListedServer>({
     head: ['Name', 'Cluster', 'Version', 'Conns', 'Subs', 'Mem', 'CPU %', 'Slow', 'Uptime', 'RTT'],
     layout: {shorten: ['Name', 'Cluster'], drop: ['RTT', 'Subs', 'Version', 'Uptime', 'CPU %']},
     orders: {
@@ -149,7 +149,7 @@ const MAX_CONNECTIONS = 1024
 /** The connections of the account, or of all accounts for a user of the system account. */
 export function connectionList(servers: Servers): BrowsePage {
   type Row = ReturnType<typeof connectionRow> & {whole: Json}
-  const source = completeList<Row>({
+  const source = wholeListSource<Row>({
     head: ['CID', 'Name', 'Account', 'Address', 'Server', 'Uptime', 'In Msgs', 'Out Msgs', 'Subs'],
     layout: {
       shorten: ['Name', 'Account', 'Address', 'Server'],

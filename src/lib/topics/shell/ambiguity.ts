@@ -1,55 +1,62 @@
+// In the first release of the shell, `#`, `;`, `&`, `<` and `>` were ordinary characters inside a
+// word. Now they have the meaning that they have in bash, so an old script could silently do
+// something else: `kv put CONFIG color #ff0000` would empty the key. This file splits a line by
+// both the old and the current rules, and looks at the first word that differs.
+
 import {UsageError} from '#core/base/errors.ts'
 import type {RunningProgram} from '#core/program.ts'
 import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
 
 /**
- * A word in the first release, where only spaces and `|` ended it. A pipe or redirection ends the
- * words.
+ * A word by the old rules: quoted texts, escaped characters and other characters, up to white space
+ * of any kind or `|`. Matching stops at `|`, and at a word that begins with `;`, `&`, `<` or a
+ * redirection of output.
  */
-const WORD = /\s*(?![;&<]|\d?>>?\s*\S)((?:'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*"|\\.|[^\s'"\\|]+)+)/gy
+const OLD_WORD = /\s*(?![;&<]|\d?>>?\s*\S)((?:'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*"|\\.|[^\s'"\\|]+)+)/gy
 
 /** Arguments whose text is stored or sent, and can contain any character. */
-const DATA = ['body', 'value', 'payload']
+const DATA_ARGUMENTS = ['body', 'value', 'payload']
 
 /**
- * Refuses a line that is a valid command both if `#`, `;`, `<` and `>` are part of its words, as in
- * the first release, and if they are not: `kv put CONFIG color #ff0000` would empty the key.
+ * Refuses a line whose words differ between the rules, if the old words are a valid command.
+ * A separator directly after a word is accepted, unless the word is data: `kv ls CONFIG;`.
  *
  * @throws UsageError
  */
 export function refuseAmbiguous(line: string, program: RunningProgram): void {
   if (/^\s*[!#]|\n/.test(line)) return
 
-  const plain = withoutProgram([...line.matchAll(WORD)].map(([, word = '']) => word))
-  const [first = []] = listWrittenCommands(line)
-  const read = withoutProgram(first)
-  const at = plain.findIndex((word, index) => word !== read[index])
-  const word = plain[at]
-  if (word === undefined) return
+  const oldWords = withoutProgram([...line.matchAll(OLD_WORD)].map(([, word = '']) => word))
+  const [firstCommand = []] = listWrittenCommands(line)
+  const currentWords = withoutProgram(firstCommand)
+  const at = oldWords.findIndex((word, index) => word !== currentWords[index])
+  const oldWord = oldWords[at]
+  if (oldWord === undefined) return
 
-  const isComment = word === '#' && at < plain.length - 1
-  const command = isComment ? undefined : findCommand(plain, program)
+  const isComment = oldWord === '#' && at < oldWords.length - 1
+  const command = isComment ? undefined : findCommand(oldWords, program)
   if (!command?.fits) return
 
   // The errors do not quote the word, which may be a secret.
-  if (word.startsWith('#')) {
+  if (oldWord.startsWith('#')) {
     throw new UsageError(
       '# is ambiguous here: it can begin an argument or a comment',
       "write '#text' or # comment",
     )
   }
 
-  const [, next] = /^(;|&&|.)/s.exec(word.slice(read[at]?.length ?? 0).replace(/^\d+/, '')) ?? []
-  const isSeparator = next === ';' || next === '&&'
-  if (isSeparator && !DATA.includes(command.args.get(at) ?? '')) return
+  const [, operator] =
+    /^(;|&&|.)/s.exec(oldWord.slice(currentWords[at]?.length ?? 0).replace(/^\d+/, '')) ?? []
+  const isSeparator = operator === ';' || operator === '&&'
+  if (isSeparator && !DATA_ARGUMENTS.includes(command.args.get(at) ?? '')) return
   if (isSeparator) {
     throw new UsageError(
-      `${next} is ambiguous here: it could be part of the ${command.args.get(at)} or a command separator`,
-      `quote the text, or add a space before ${next}`,
+      `${operator} is ambiguous here: it could be part of the ${command.args.get(at)} or a command separator`,
+      `quote the text, or add a space before ${operator}`,
     )
   }
-  if (next === undefined || /\s/.test(read[at] ?? '')) {
+  if (operator === undefined || /\s/.test(currentWords[at] ?? '')) {
     throw new UsageError(
       'a word contains an unusual space',
       'put the word in quotes, or type an ordinary space',
@@ -57,7 +64,7 @@ export function refuseAmbiguous(line: string, program: RunningProgram): void {
   }
 
   throw new UsageError(
-    `${next} is part of a word`,
+    `${operator} is part of a word`,
     'quote the word, or add a space before the redirection',
   )
 }

@@ -27,7 +27,7 @@ const FLAGS = flagTable(globalFlags)
 
 type Variables = {[name: string]: string | undefined}
 
-/** The variable of a flag, and its key in a context. */
+/** The environment variable of a flag, and its key in a context. Either can be missing. */
 const findSettingNames = (flag: string): {env?: string; key?: string} =>
   flag === 'tlsfirst'
     ? {key: 'tls_first'}
@@ -49,8 +49,8 @@ type GivenFlag = {written: string; value: string | boolean}
 export class ShellSettings {
   /** Global flags by their names. */
   private flags: Map<string, GivenFlag>
-  /** The selected context and the file of the one in use, when they were last read. */
-  private seen: {selected?: string; text?: string}
+  /** The name of the selected context, and the text of the file of the one in use. */
+  private lastRead: {selected?: string; text?: string}
 
   /** @throws any error of the context in use */
   constructor(words: string[]) {
@@ -61,28 +61,28 @@ export class ShellSettings {
         contextInUse({context: name, 'no-context': this.flags.has('no-context')}),
       ),
     )
-    this.seen = this.readState()
+    this.lastRead = this.readContextFiles()
   }
 
-  private readState() {
+  private readContextFiles() {
     const {path} = this.context ?? {}
     return {selected: selectedContextName(), text: path ? readTextIfExists(path) : undefined}
   }
 
   /** Describes changes of contexts since the last call. They do not apply to this shell. */
-  ignoredChanges(): string[] {
-    const {seen, context} = this
-    const {selected, text} = this.readState()
-    this.seen = {selected, text}
+  takeContextNotices(): string[] {
+    const {lastRead, context} = this
+    const {selected, text} = this.readContextFiles()
+    this.lastRead = {selected, text}
 
     const changes: string[] = []
-    if (selected !== seen.selected && selected !== undefined && selected !== context?.name) {
+    if (selected !== lastRead.selected && selected !== undefined && selected !== context?.name) {
       changes.push(
         `context "${selected}" is selected now, but not in this shell: to use it, type \`use ${selected}\``,
       )
     }
 
-    if (context && text !== seen.text) {
+    if (context && text !== lastRead.text) {
       changes.push(
         text === undefined
           ? `context "${context.name}" was removed; this shell continues with its settings`
@@ -116,7 +116,7 @@ export class ShellSettings {
    */
   use(name: string): void {
     const saved = findContext(name)
-    this.change(() => {
+    this.changeOrUndo(() => {
       setVariables(variablesToKeepContext(saved))
       for (const flag of [...contextFlags, 'no-context']) {
         this.flags.delete(flag)
@@ -124,7 +124,7 @@ export class ShellSettings {
       }
       this.flags.set('context', {written: '--context', value: name})
     })
-    this.seen = this.readState()
+    this.lastRead = this.readContextFiles()
   }
 
   /**
@@ -134,7 +134,7 @@ export class ShellSettings {
    */
   set(words: string[]): void {
     const added = readFlags(words)
-    this.change(() => {
+    this.changeOrUndo(() => {
       const name = getContextName(added)
       if (name !== undefined) this.use(name)
       if (added.get('no-context')?.value) {
@@ -151,16 +151,16 @@ export class ShellSettings {
    * @throws UsageError for an unknown one
    */
   unset(names: string[]): void {
-    const flags = names.map(findName)
+    const flags = names.map(findFlagName)
     if (flags.length === 0) throw new UsageError('unset needs the name of a flag', 'see: set')
-    this.change(() => {
+    this.changeOrUndo(() => {
       for (const flag of flags) this.flags.delete(flag)
       if (flags.includes('context')) setVariables(variablesToKeepContext(undefined))
     })
   }
 
   /** Makes a change, and undoes it if a setting is invalid. */
-  private change(make: () => void): void {
+  private changeOrUndo(make: () => void): void {
     const flags = new Map(this.flags)
     const variables = {...process.env}
     try {
@@ -176,15 +176,15 @@ export class ShellSettings {
     }
   }
 
-  /** The flags for commands in this process. */
+  /** The flags for commands in this process, which find the context in the environment. */
   get words(): string[] {
     return [...this.flags].flatMap(([name, given]) =>
       /^(no-)?context$/.test(name) ? [] : toWords(given),
     )
   }
 
-  /** The flags without secrets. */
-  get shown(): string[] {
+  /** The flags for display. A user without a password is masked too, as it can be a token. */
+  get maskedFlags(): string[] {
     return [...this.flags].map(([name, {written: flag, value}]) => {
       if (typeof value === 'boolean') return flag
       const isSecret = isSecretName(name) || (name === 'user' && !this.flags.has('password'))
@@ -193,22 +193,30 @@ export class ShellSettings {
   }
 
   /**
-   * The settings for programs: variables, which other users cannot read, and flags that have no
-   * variable. These are also part of the context, for programs that run `nats` themselves.
+   * The settings for child processes. Each option that has an environment variable is passed in
+   * `env`, which other users cannot read. The remaining flags are passed in `words`.
+   *
+   * A child that runs `nats` itself does not pass `words` on. So settings that have a key in a
+   * context but no variable, such as --js-domain, are also added to the context in `env`.
    */
   forPrograms(): {words: string[]; env: Variables} {
-    const {words, env} = withoutSecrets(this.words, () => true)
+    const {words, env} = moveValuesToVariables(this.words, () => true)
     const minimal = this.flags.get('minimal-requests')
     if (minimal) env.NATS_MINIMAL_REQUESTS = String(minimal.value)
 
     const {context} = this
-    const added = [...this.flags].flatMap(([name, {value}]): [string, unknown][] => {
+    const contextFields = [...this.flags].flatMap(([name, {value}]): [string, unknown][] => {
       const {env: variable, key} = findSettingNames(name)
       return key && !variable ? [[key, value]] : []
     })
-    if (added.length === 0) return {words, env}
+    if (contextFields.length === 0) return {words, env}
 
-    const merged = {...emptyContext, ...context?.context, ...Object.fromEntries(added)} as Context
+    // If no context is in use, the fields are passed in one without a name and a file.
+    const merged = {
+      ...emptyContext,
+      ...context?.context,
+      ...Object.fromEntries(contextFields),
+    } as Context
     return {
       words,
       env: {...env, ...variablesToKeepContext({name: '', path: '', ...context, context: merged})},
@@ -218,16 +226,20 @@ export class ShellSettings {
 
 /**
  * Moves the values of global flags to variables, because all users can read the flags of a process.
+ * Flags without a variable stay.
+ *
+ * @param shouldMove by default, selects values that can be secret or that name a pipe
  */
-export function withoutSecrets(
+export function moveValuesToVariables(
   argv: string[],
-  isMoved = (name: string, value: string) =>
+  shouldMove = (name: string, value: string) =>
     isSecretName(name) ||
     name === 'user' ||
     maskValue(name, value) !== value ||
     namesPipe(name, value),
 ): {words: string[]; env: Variables} {
-  const words: string[][] = argv.map((word) => [word])
+  // For each word of `argv`, the words that take its place in the result.
+  const wordsByPosition: string[][] = argv.map((word) => [word])
   const env: Variables = {}
   const tokens = [...readTokens(argv, FLAGS)]
   for (const [i, token] of tokens.entries()) {
@@ -235,16 +247,16 @@ export function withoutSecrets(
 
     const {flag, value, at, end} = token
     const {env: variable} = findSettingNames(flag.name)
-    if (!variable || value === undefined || !isMoved(flag.name, value)) continue
+    if (!variable || value === undefined || !shouldMove(flag.name, value)) continue
 
     env[variable] = value
-    words.fill([], at, end)
-    // Of `-js URL`, -j stays.
-    const before = tokens.slice(0, i).filter((other) => other.at === at)
-    words[at] = toTypedWords(before, argv)
+    wordsByPosition.fill([], at, end)
+    // Short flags can share a word. In `-js URL`, only -s is moved, so -j is put back.
+    const groupedBefore = tokens.slice(0, i).filter((other) => other.at === at)
+    wordsByPosition[at] = toTypedWords(groupedBefore, argv)
   }
 
-  return {words: words.flat(), env}
+  return {words: wordsByPosition.flat(), env}
 }
 
 /** Addresses can have a login even without a scheme: `user:password@host`. */
@@ -254,7 +266,7 @@ const maskValue = (flag: string, value: string): string =>
 const notGlobal = (action: string, written: string) =>
   new UsageError(`${action}: ${shownFlag(written)} is not a global flag`, 'see: help flags')
 
-function findName(word: string): string {
+function findFlagName(word: string): string {
   const written = word.startsWith('-') ? word : `--${word}`
   const flag = FLAGS.get(written)
   if (!flag) throw notGlobal('unset', written)
@@ -277,7 +289,8 @@ function readFlags(words: string[]): Map<string, GivenFlag> {
   const flags = new Map<string, GivenFlag>()
   for (const token of readTokens(words, FLAGS)) {
     const word = words[token.at] ?? ''
-    // `-json` would set the server `on`. What follows = may be a secret.
+    // A long flag with one dash is refused, because `-json` would be read as `-j -s on`.
+    // The error leaves out what follows =, which may be a secret.
     if (!isFlagToken(token) || FLAGS.has(`-${word}`)) {
       throw notGlobal('set', token.kind === 'unknown' ? token.written : word.replace(/=.*/s, ''))
     }

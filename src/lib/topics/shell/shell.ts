@@ -1,3 +1,10 @@
+// The session of `nats shell` and of the actions of `nats browse`. A line runs in one of two ways:
+// - Plain commands, joined by `;`, `&&` or `||`, are steps. They run in this process, and share a
+//   pool of connections. Builtins such as `use` work only as steps.
+// - A line with a pipe, a redirection or a leading `!` is a script for the user's shell.
+// A switch is a command that is meant to change the server of the commands after it. If it fails,
+// they would act on the previous server, so `hasFailedSwitch` tells the caller to stop.
+
 import {readdirSync} from 'node:fs'
 import {dirname} from 'node:path'
 import type {Readable} from 'node:stream'
@@ -22,13 +29,13 @@ import {refuseAmbiguous} from './ambiguity.ts'
 import {CmdScript} from './cmd.ts'
 import {isolate} from './isolation.ts'
 import {readSavedLines} from './saved-lines.ts'
-import {ShellSettings, withoutSecrets} from './settings.ts'
+import {moveValuesToVariables, ShellSettings} from './settings.ts'
 import {hasSwitch, isSwitch} from './switches.ts'
 import {type PipelineStep, parseLine, withoutProgram, wordsBefore} from './syntax.ts'
 import {getWordText, unquote} from './words.ts'
 
 /** Commands of the shell itself, with their arguments and descriptions. */
-const OWN: {[name: string]: [string, string]} = {
+const BUILTINS: {[name: string]: [string, string]} = {
   use: ['NAME', 'use the settings of a context from now on, and no others'],
   set: ['[FLAG…]', 'add flags to all commands: set --timeout 10s --json; without flags, show them'],
   unset: ['FLAG…', 'remove such flags: unset --json'],
@@ -36,12 +43,13 @@ const OWN: {[name: string]: [string, string]} = {
   clear: ['', 'clear the screen'],
   exit: ['', 'leave the shell, like Ctrl+D'],
 }
-const OTHER_NAMES = ['nats', 'help', '?', 'quit']
+/** Words that can begin a command, besides those of `BUILTINS` and of the program. */
+const OTHER_FIRST_WORDS = ['nats', 'help', '?', 'quit']
 
 const TIPS =
   'Tab completes, Ctrl+R searches the history. Pipes work: kv get CONFIG theme --raw | wc -c'
 
-function renderOwnHelp(): string[] {
+function renderBuiltinHelp(): string[] {
   const row = (usage: string, text: string) => {
     const lines = wrap(text, columns() - 15)
     return lines.map((line, i) => `  ${(i === 0 ? usage : '').padEnd(13)}${line}`)
@@ -49,7 +57,7 @@ function renderOwnHelp(): string[] {
   return [
     '',
     'Commands of this shell',
-    ...Object.entries(OWN).flatMap(([name, [args, text]]) => row(`${name} ${args}`, text)),
+    ...Object.entries(BUILTINS).flatMap(([name, [args, text]]) => row(`${name} ${args}`, text)),
     ...row('!COMMAND', 'run a line in your shell: !ls'),
     '',
     ...wrap(TIPS, columns()),
@@ -64,7 +72,7 @@ const SHELL_SYNTAX =
  * The environment variable that passes a line to the user's shell, because all users can read the
  * arguments of a process.
  */
-const LINE = 'NATS_SHELL_LINE'
+const SCRIPT_VARIABLE = 'NATS_SHELL_LINE'
 
 type Options = {
   program: RunningProgram
@@ -75,9 +83,9 @@ type Options = {
    * Refuse `use`, `set` and `unset`, because the user sees data that belongs to the current
    * settings.
    */
-  isFixed?: boolean
-  /** The lines come from stdin, which commands must not read. Opens what they read instead. */
-  input?: () => Readable
+  hasFixedSettings?: boolean
+  /** Opens the stdin of a command. Given if the lines themselves come from the real stdin. */
+  openCommandInput?: () => Readable
   /** Skip the rest of a line after a failure, as with `set -e`. */
   stopsAtFailure?: boolean
 }
@@ -87,8 +95,8 @@ export class Shell implements ShellSession {
   private readonly options: Options
   private readonly pool: ConnectionPool
   private readonly settings: ShellSettings
-  /** Forwards a signal to the running program. */
-  private pass: (signal: NodeJS.Signals) => void = () => {}
+  /** Forwards a signal to the running child process. Does nothing without one. */
+  private forwardSignal: (signal: NodeJS.Signals) => void = () => {}
   isRunning = false
   /** The first signal that arrived during the last line. */
   signal: NodeJS.Signals | undefined
@@ -121,8 +129,8 @@ export class Shell implements ShellSession {
   }
 
   /** Describes changes of contexts since the last call. This shell ignores them. */
-  ignoredChanges(): string[] {
-    return this.settings.ignoredChanges()
+  takeContextNotices(): string[] {
+    return this.settings.takeContextNotices()
   }
 
   /**
@@ -133,23 +141,23 @@ export class Shell implements ShellSession {
   async run(line: string): Promise<number | 'exit'> {
     this.signal = undefined
     this.isRunning = true
-    const listen = (signal: NodeJS.Signals) => {
+    const onSignal = (signal: NodeJS.Signals) => {
       if (signal === 'SIGHUP' && IGNORES_HANGUP) return
 
       const isFirst = this.signal === undefined
       this.signal ??= signal
-      if (isFirst || signal === 'SIGINT') this.pass(signal)
+      if (isFirst || signal === 'SIGINT') this.forwardSignal(signal)
     }
 
-    for (const signal of SIGNALS) process.on(signal, listen)
-    const result = await this.report(() => this.runLine(line))
-    for (const signal of SIGNALS) process.off(signal, listen)
+    for (const signal of SIGNALS) process.on(signal, onSignal)
+    const result = await this.reportErrors(() => this.runLine(line))
+    for (const signal of SIGNALS) process.off(signal, onSignal)
     this.isRunning = false
     return result
   }
 
-  /** Prints an error, and returns its exit code. */
-  private async report(work: () => Promise<number | 'exit'>): Promise<number | 'exit'> {
+  /** Runs `work`. If that throws, this prints the error and returns its exit code. */
+  private async reportErrors(work: () => Promise<number | 'exit'>): Promise<number | 'exit'> {
     try {
       return await work()
     } catch (error) {
@@ -161,21 +169,24 @@ export class Shell implements ShellSession {
 
   private async runLine(text: string): Promise<number | 'exit'> {
     const {program} = this.options
-    // This holds if the line is refused as a whole.
+    // A switch counts as failed until it has run, because the line can be refused before that.
     this.hasFailedSwitch = hasSwitch(text, program)
     const cmd = isWindows ? new CmdScript(this.programWithFlags) : undefined
     const line = parseLine(text, this.isCommand, cmd)
     refuseAmbiguous(text, program)
     if (line.kind === 'steps') {
       return this.runSteps(
-        line.steps.map(({after, words}) => ({after, words: withoutProgram(words)})),
+        line.steps.map(({separatorBefore, words}) => ({
+          separatorBefore,
+          words: withoutProgram(words),
+        })),
       )
     }
 
-    const own = line.names.find((name) => Object.hasOwn(OWN, name) || name === 'quit')
-    if (own) {
+    const builtin = line.names.find((name) => Object.hasOwn(BUILTINS, name) || name === 'quit')
+    if (builtin) {
       throw new UsageError(
-        `${own} works only without pipes and redirections`,
+        `${builtin} works only without pipes and redirections`,
         'write it on a separate line',
       )
     }
@@ -191,45 +202,54 @@ export class Shell implements ShellSession {
     const unknown = steps
       .map(({words}) => words[0] ?? 'help')
       .find((name) => !name.startsWith('-') && !this.isCommand(name))
-    if (unknown !== undefined) return this.refuse(unknown)
+    if (unknown !== undefined) return this.reportUnknownCommand(unknown)
 
-    let failed = 0
-    let code = 0
-
+    /** The first exit code other than 0 that was left at a `;`. */
+    let firstFailureCode = 0
+    /** The exit code of the last step that ran. */
+    let lastCode = 0
     /** The exit code of the last switch, or of the failure that skipped it. */
     let switchCode = 0
-    for (const {after, words} of steps) {
-      if (after === ';') {
-        failed ||= code || switchCode
-        if (switchCode || (failed && this.options.stopsAtFailure)) break
+    for (const {separatorBefore, words} of steps) {
+      if (separatorBefore === ';') {
+        firstFailureCode ||= lastCode || switchCode
+        if (switchCode || (firstFailureCode && this.options.stopsAtFailure)) break
       }
 
-      const isSkipped = code === 0 ? after === '||' : after === '&&'
+      const isSkipped = lastCode === 0 ? separatorBefore === '||' : separatorBefore === '&&'
       if (!isSkipped) {
-        const result = await this.report(() => this.runStep(words))
+        const result = await this.reportErrors(() => this.runStep(words))
         if (result === 'exit') return result
-        code = result
+        lastCode = result
         if (this.signal) return toExitCode(this.signal)
       }
 
-      if ((!isSkipped || code !== 0) && isSwitch(words, this.options.program)) switchCode = code
+      if ((!isSkipped || lastCode !== 0) && isSwitch(words, this.options.program))
+        switchCode = lastCode
     }
 
     this.hasFailedSwitch = switchCode !== 0
-    return failed || code
+    return firstFailureCode || lastCode
   }
 
   private readonly isCommand = (name: string): boolean => {
     const {commands} = this.options.program
-    const isOwn = Object.hasOwn(OWN, name) || OTHER_NAMES.includes(name)
-    if (isOwn || Object.hasOwn(commands.children, name) || Object.hasOwn(commands.names, name)) {
+    const isShellWord = Object.hasOwn(BUILTINS, name) || OTHER_FIRST_WORDS.includes(name)
+    if (
+      isShellWord ||
+      Object.hasOwn(commands.children, name) ||
+      Object.hasOwn(commands.names, name)
+    ) {
       return true
     }
     return listPlugins(commands).some((plugin) => plugin.name === name)
   }
 
-  /** Reports an unknown command. */
-  private refuse(name: string): Promise<number> {
+  /**
+   * For a word that the system shell knows, this throws an error that points to `!`. Any other word
+   * is passed to the program, which prints its usual error and suggestions.
+   */
+  private reportUnknownCommand(name: string): Promise<number> {
     if (SHELL_SYNTAX.test(name) || findProgram(name)) {
       throw new UsageError(
         `unknown command ${quote(name)}`,
@@ -240,9 +260,9 @@ export class Shell implements ShellSession {
   }
 
   private async runStep(words: string[]): Promise<number | 'exit'> {
-    const {isFixed, program, input} = this.options
+    const {hasFixedSettings, program, openCommandInput} = this.options
     const [name = '', ...args] = words
-    if (isFixed && ['use', 'set', 'unset'].includes(name)) {
+    if (hasFixedSettings && ['use', 'set', 'unset'].includes(name)) {
       throw new UsageError(
         `${name} is not supported in nats browse`,
         'press c in nats browse to switch to another context',
@@ -264,13 +284,13 @@ export class Shell implements ShellSession {
       }
       case 'set':
         if (args.length > 0) this.settings.set(args)
-        else print(this.shownFlags())
+        else printLines(this.shownFlags())
         return 0
       case 'unset':
         this.settings.unset(args)
         return 0
       case 'history':
-        print(readSavedLines(this.context).reverse())
+        printLines(readSavedLines(this.context).reverse())
         return 0
       case 'clear':
         write(clearScreen)
@@ -279,12 +299,12 @@ export class Shell implements ShellSession {
     }
 
     const argv = name === '?' ? ['help', ...args] : words
-    const kept = await this.pool.sockets()
+    const socketsBefore = await this.pool.sockets()
     const code = await isolate(() => program.run([...this.settings.words, ...argv], this), {
-      input,
-      kept: () => kept.concat(this.sockets),
+      input: openCommandInput,
+      kept: () => socketsBefore.concat(this.latestSockets),
     })
-    if (argv.length === 1 && argv[0] === 'help') print(renderOwnHelp())
+    if (argv.length === 1 && argv[0] === 'help') printLines(renderBuiltinHelp())
     return code
   }
 
@@ -292,22 +312,23 @@ export class Shell implements ShellSession {
     return this.settings.words
   }
 
-  /** Sockets that were opened by the running command. */
-  private sockets: unknown[] = []
+  /** The sockets of the pool after the last `connect` or `release`. `isolate` leaves them open. */
+  private latestSockets: unknown[] = []
 
   async connect(...[settings, events]: Parameters<ShellSession['connect']>) {
     const connection = await this.pool.connect(settings, events)
-    this.sockets = await this.pool.sockets()
+    this.latestSockets = await this.pool.sockets()
     return connection
   }
 
   async release(...[connection, isReusable]: Parameters<ShellSession['release']>): Promise<void> {
     await this.pool.release(connection, isReusable)
-    this.sockets = await this.pool.sockets()
+    this.latestSockets = await this.pool.sockets()
   }
 
+  /** Runs a command in a child process, with its secrets in variables. */
   runApart(argv: string[]): Promise<number> {
-    const {words, env} = withoutSecrets(argv)
+    const {words, env} = moveValuesToVariables(argv)
     return this.runProgram([...this.options.program.command, ...words], env)
   }
 
@@ -320,8 +341,12 @@ export class Shell implements ShellSession {
     const {SHELL = ''} = process.env
     const shell = /(^|\/)(ba|da|k|z)?sh$/.test(SHELL) ? SHELL : '/bin/sh'
     const program = this.programWithFlags.map(quoteForShell).join(' ')
-    const start = `nats() { ${program} "$@"; }\neval "unset ${LINE}\n$${LINE}"`
-    return this.runProgram([shell, '-c', start], {...env, [LINE]: script}, {signalAll: signalJob})
+    const start = `nats() { ${program} "$@"; }\neval "unset ${SCRIPT_VARIABLE}\n$${SCRIPT_VARIABLE}"`
+    return this.runProgram(
+      [shell, '-c', start],
+      {...env, [SCRIPT_VARIABLE]: script},
+      {signalAll: signalJob},
+    )
   }
 
   private get programWithFlags(): string[] {
@@ -329,36 +354,38 @@ export class Shell implements ShellSession {
   }
 
   /**
-   * @param options.signalAll forwards a signal to all programs that the command has started; returns false
-   *   if that is not possible
+   * Runs a child process, and forwards signals to it meanwhile.
+   *
+   * @param options.signalAll forwards a signal to all programs that the child has started, too;
+   *   returns false if that is not possible
    */
   private async runProgram(
     argv: string[],
     env: {[name: string]: string | undefined},
     {signalAll, shell}: {signalAll?: (signal: NodeJS.Signals) => boolean; shell?: boolean} = {},
   ): Promise<number> {
-    const listen = (pass: typeof this.pass) => {
-      this.pass = (signal) => {
-        if (signal === 'SIGINT' || !signalAll?.(signal)) pass(signal)
+    const registerForwarder = (signalChild: typeof this.forwardSignal) => {
+      this.forwardSignal = (signal) => {
+        if (signal === 'SIGINT' || !signalAll?.(signal)) signalChild(signal)
       }
     }
 
     // The program must not outlive this process.
-    const end = () => this.pass('SIGTERM')
-    process.once('exit', end)
+    const terminate = () => this.forwardSignal('SIGTERM')
+    process.once('exit', terminate)
     try {
-      const stdin = this.options.input ? 'ignore' : 'inherit'
+      const stdin = this.options.openCommandInput ? 'ignore' : 'inherit'
       const variables = embedPipesOfVariables({...process.env, ...env})
-      return await runCommand(argv, variables, listen, {stdin, shell})
+      return await runCommand(argv, variables, registerForwarder, {stdin, shell})
     } finally {
-      process.off('exit', end)
-      this.pass = () => {}
+      process.off('exit', terminate)
+      this.forwardSignal = () => {}
     }
   }
 
   /** The flags for all commands, without secrets. */
   shownFlags(): string[] {
-    return this.settings.shown
+    return this.settings.maskedFlags
   }
 
   /**
@@ -374,11 +401,12 @@ export class Shell implements ShellSession {
     const words = withoutProgram(before.words)
     const word = getWordText(unquote(last))
     const found = await this.options.program.complete([...this.toNatsWords(words), word])
-    const own = words.length === 0 ? Object.keys(OWN).filter((name) => name.startsWith(word)) : []
+    const builtins =
+      words.length === 0 ? Object.keys(BUILTINS).filter((name) => name.startsWith(word)) : []
     const values = Array.isArray(found)
       ? found.map(({value}) => quoteForShell(value))
       : completePath(word)
-    const all = [...own, ...values]
+    const all = [...builtins, ...values]
     const [first] = all
     const isComplete = first !== undefined && all.length === 1 && !first.endsWith('/')
     return [isComplete ? [`${first} `] : all, last]
@@ -396,7 +424,7 @@ export class Shell implements ShellSession {
   }
 }
 
-function print(lines: string[]): void {
+function printLines(lines: string[]): void {
   if (lines.length > 0) write(`${lines.join('\n')}\n`)
   flush()
 }

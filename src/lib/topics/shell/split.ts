@@ -17,13 +17,15 @@ export class Unfinished extends UsageError {
 
 /** A part of a line, up to `;`, `&&`, `||` or the end of the line. */
 type Part = {
-  after: Separator
+  /** `;` also stands for a line break, and for the beginning of the text. */
+  separatorBefore: Separator
+  /** The positions of its beginning and end in the text. */
   from: number
   to: number
   /** The words as they are written, up to the first pipe or redirection. */
   words: string[]
   /** The position of the first pipe or redirection. */
-  operator?: number
+  operatorAt?: number
   /** Why this cannot be the command line of a NATS command. */
   problem?: UsageError
 }
@@ -52,11 +54,11 @@ class Splitter {
   private readonly platform: NodeJS.Platform
   private at = 0
   private readonly parts: Part[] = []
-  private part: Part = {after: ';', from: 0, to: 0, words: []}
+  private part: Part = {separatorBefore: ';', from: 0, to: 0, words: []}
   /** The ends of here-documents, which begin in the next line. */
   private readonly documents: string[] = []
-  /** The last pipe, `&&` or `||`, if no command follows yet. */
-  private pending = ''
+  /** The last pipe, `&&` or `||`, if no command follows yet; otherwise ''. */
+  private pendingOperator = ''
 
   constructor(text: string, platform: NodeJS.Platform) {
     this.text = text
@@ -70,7 +72,7 @@ class Splitter {
 
       const begin = this.at
       const separator = this.take(SEPARATOR)
-      if (separator === '\n' && this.pending) continue
+      if (separator === '\n' && this.pendingOperator) continue
 
       if (separator) {
         this.endPart(begin, separator)
@@ -85,19 +87,19 @@ class Splitter {
   }
 
   private beginPart(separator: string): void {
-    const after = separator === '&&' || separator === '||' ? separator : ';'
-    this.pending = after === ';' ? '' : after
-    this.part = {after, from: this.at, to: this.at, words: []}
+    const separatorBefore = separator === '&&' || separator === '||' ? separator : ';'
+    this.pendingOperator = separatorBefore === ';' ? '' : separatorBefore
+    this.part = {separatorBefore, from: this.at, to: this.at, words: []}
   }
 
   /** @param separator '' at the end of the text */
   private endPart(to: number, separator: string): void {
-    const isEmpty = this.part.words.length === 0 && this.part.operator === undefined
+    const isEmpty = this.part.words.length === 0 && this.part.operatorAt === undefined
     if (isEmpty && separator && separator !== '\n') {
       throw new UsageError(`a command is missing before ${separator}`)
     }
-    if (this.pending) {
-      throw new Unfinished(`a command is missing after ${this.pending}`, (line) =>
+    if (this.pendingOperator) {
+      throw new Unfinished(`a command is missing after ${this.pendingOperator}`, (line) =>
         /^\s*[^\s#]/.test(line),
       )
     }
@@ -116,14 +118,14 @@ class Splitter {
   /** Reads a word or an operator. */
   private readToken(): void {
     if (this.take(ALL_SUBJECTS)) {
-      this.pending = ''
-      if (this.part.operator === undefined) this.part.words.push('>')
+      this.pendingOperator = ''
+      if (this.part.operatorAt === undefined) this.part.words.push('>')
       return
     }
 
     const begin = this.at
     if (this.readPipe() || this.readRedirection() || this.readAmpersand()) {
-      this.part.operator ??= begin
+      this.part.operatorAt ??= begin
     } else {
       this.readWord()
     }
@@ -133,7 +135,7 @@ class Splitter {
     const pipe = this.take(PIPE)
     if (!pipe) return false
 
-    this.pending = pipe
+    this.pendingOperator = pipe
     return true
   }
 
@@ -141,7 +143,7 @@ class Splitter {
     const redirection = this.take(REDIRECTION)
     if (!redirection) return false
 
-    this.pending = ''
+    this.pendingOperator = ''
     if (redirection.endsWith('>') && /^\s*-/.test(this.text.slice(this.at, this.at + 100))) {
       this.part.problem ??= new UsageError('a flag follows >', "write the subject in quotes: '>'")
     }
@@ -168,8 +170,8 @@ class Splitter {
 
   private readWord(): void {
     const written = this.takeWord()
-    this.pending = ''
-    if (this.part.operator !== undefined) return
+    this.pendingOperator = ''
+    if (this.part.operatorAt !== undefined) return
 
     this.part.words.push(written)
     if (/[<>]/.test(this.peek())) {

@@ -5,7 +5,7 @@ import {type Separator, split, Unfinished} from './split.ts'
 import {getWordText, toShell, unquote} from './words.ts'
 
 /** Runs after the previous step: always, or only if that succeeded or failed. */
-export type PipelineStep = {after: Separator; words: string[]}
+export type PipelineStep = {separatorBefore: Separator; words: string[]}
 
 /**
  * What a line means: commands of this program, or a script for the user's shell. `names` are the
@@ -34,15 +34,15 @@ export function parseLine(
   if (text.startsWith('!')) return {kind: 'script', script: text.slice(1), names: []}
 
   const parts = split(text, platform)
-  if (parts.every(({operator}) => operator === undefined)) {
-    const steps = parts.map(({after, words}) => ({
-      after,
+  if (parts.every(({operatorAt}) => operatorAt === undefined)) {
+    const steps = parts.map(({separatorBefore, words}) => ({
+      separatorBefore,
       words: words.map((word) => getWordText(read(word))),
     }))
     return {kind: 'steps', steps}
   }
 
-  if (cmd && parts.slice(1).some(({after}) => after === ';')) {
+  if (cmd && parts.slice(1).some(({separatorBefore}) => separatorBefore === ';')) {
     throw new UsageError('on Windows, ";" cannot be used with a pipe', 'use &&, or another line')
   }
 
@@ -50,7 +50,7 @@ export function parseLine(
   let script = ''
   let copied = 0
 
-  for (const {from, to, words, operator, problem} of parts) {
+  for (const {from, to, words, operatorAt, problem} of parts) {
     const name = words[0] ?? ''
     if (!name.startsWith('-') && !isCommand(name)) continue
     if (problem) throw problem
@@ -62,7 +62,7 @@ export function parseLine(
       cmd?.addCommand(own.map(read).map(getWordText)) ??
       ['nats', ...own.map(read).map(toShell)].join(' ')
     script += `${before}${/\S$/.test(before) ? ' ' : ''}${command} `
-    copied = operator ?? to
+    copied = operatorAt ?? to
   }
 
   return {kind: 'script', script: script + text.slice(copied), names}
@@ -92,9 +92,9 @@ export const withoutProgram = (words: string[]): string[] =>
  */
 export function wordsBefore(line: string): {words: string[]; last: string} | undefined {
   // The letter stands for the rest of the last word, which may be empty.
-  const {words = [], operator} = split(`${line}x`).at(-1) ?? {}
+  const {words = [], operatorAt} = split(`${line}x`).at(-1) ?? {}
   const last = words.at(-1)
-  if (last === undefined || operator !== undefined) return undefined
+  if (last === undefined || operatorAt !== undefined) return undefined
   return {
     words: words.slice(0, -1).map((word) => getWordText(unquote(word))),
     last: last.slice(0, -1),
