@@ -1,4 +1,4 @@
-// In the first release of the shell, `#`, `;`, `&`, `<` and `>` were ordinary characters inside a
+// Before version 0.1.0, the shell took `#`, `;`, `&`, `<` and `>` for ordinary characters of a
 // word. Now they have the meaning that they have in bash, so an old script could silently do
 // something else: `kv put CONFIG color #ff0000` would empty the key. This file splits a line by
 // both the old and the current rules, and looks at the first word that differs.
@@ -19,8 +19,8 @@ const OLD_WORD = /\s*(?![;&<]|\d?>>?\s*\S)((?:'[^']*'|"[^"\\]*(?:\\.[^"\\]*)*"|\
 const DATA_ARGUMENTS = ['body', 'value', 'payload']
 
 /**
- * Refuses a line whose words differ between the rules, if the old words are a valid command.
- * A separator directly after a word is accepted, unless the word is data: `kv ls CONFIG;`.
+ * Refuses a line whose words differ between the rules, if the old words are a valid command. It
+ * accepts `# comment`, and a separator directly after a word that is not data: `kv ls CONFIG;`.
  *
  * @throws UsageError
  */
@@ -46,8 +46,8 @@ export function refuseAmbiguous(line: string, program: RunningProgram): void {
     )
   }
 
-  const [, operator] =
-    /^(;|&&|.)/s.exec(oldWord.slice(currentWords[at]?.length ?? 0).replace(/^\d+/, '')) ?? []
+  const currentWord = currentWords[at] ?? ''
+  const operator = findOperator(oldWord.slice(currentWord.length))
   const isSeparator = operator === ';' || operator === '&&'
   if (isSeparator && !DATA_ARGUMENTS.includes(command.args.get(at) ?? '')) return
   if (isSeparator) {
@@ -56,7 +56,9 @@ export function refuseAmbiguous(line: string, program: RunningProgram): void {
       `quote the text, or add a space before ${operator}`,
     )
   }
-  if (operator === undefined || /\s/.test(currentWords[at] ?? '')) {
+
+  // A space such as U+00A0 ended the old word, but is part of the current one.
+  if (operator === undefined || /\s/.test(currentWord)) {
     throw new UsageError(
       'a word contains an unusual space',
       'put the word in quotes, or type an ordinary space',
@@ -68,3 +70,12 @@ export function refuseAmbiguous(line: string, program: RunningProgram): void {
     'quote the word, or add a space before the redirection',
   )
 }
+
+/**
+ * The separator or other character at which the current rules end a word.
+ *
+ * @param tail the part of the old word after the current one. Digits at its beginning are the file
+ *   descriptor of a redirection: `10>5`.
+ */
+const findOperator = (tail: string): string | undefined =>
+  /^(;|&&|.)/s.exec(tail.replace(/^\d+/, ''))?.[0]

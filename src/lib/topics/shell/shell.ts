@@ -224,8 +224,9 @@ export class Shell implements ShellSession {
         if (this.signal) return toExitCode(this.signal)
       }
 
-      if ((!isSkipped || lastCode !== 0) && isSwitch(words, this.options.program))
-        switchCode = lastCode
+      // A switch that is skipped after `&&` counts as failed. One after `||` was not needed.
+      const isUnneeded = isSkipped && lastCode === 0
+      if (!isUnneeded && isSwitch(words, this.options.program)) switchCode = lastCode
     }
 
     this.hasFailedSwitch = switchCode !== 0

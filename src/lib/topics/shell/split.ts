@@ -30,6 +30,16 @@ type Part = {
   problem?: UsageError
 }
 
+/** The text after `<<END`, which begins in the next line and ends with the line `END`. */
+type HereDocument = {
+  closingLine: string
+  /** With `<<-`, tabs may precede the closing line. */
+  allowsTabs: boolean
+}
+
+/** How many characters after `>` are searched for the dash of a flag. */
+const FLAG_LOOKAHEAD = 100
+
 const BLANKS = /(?:[ \t\r]|\\\n)+/y
 const COMMENT = /#[^\n]*/y
 const SEPARATOR = /;|&&|\|\||\n/y
@@ -55,8 +65,8 @@ class Splitter {
   private at = 0
   private readonly parts: Part[] = []
   private part: Part = {separatorBefore: ';', from: 0, to: 0, words: []}
-  /** The ends of here-documents, which begin in the next line. */
-  private readonly documents: string[] = []
+  /** The here-documents that begin after the current line. */
+  private readonly documents: HereDocument[] = []
   /** The last pipe, `&&` or `||`, if no command follows yet; otherwise ''. */
   private pendingOperator = ''
 
@@ -112,7 +122,9 @@ class Splitter {
   }
 
   private skipDocuments(): void {
-    for (const end of this.documents.splice(0)) this.at = documentEnd(this.text, this.at, end)
+    for (const document of this.documents.splice(0)) {
+      this.at = documentEnd(this.text, this.at, document)
+    }
   }
 
   /** Reads a word or an operator. */
@@ -144,14 +156,16 @@ class Splitter {
     if (!redirection) return false
 
     this.pendingOperator = ''
-    if (redirection.endsWith('>') && /^\s*-/.test(this.text.slice(this.at, this.at + 100))) {
+    const following = this.text.slice(this.at, this.at + FLAG_LOOKAHEAD)
+    if (redirection.endsWith('>') && /^\s*-/.test(following)) {
       this.part.problem ??= new UsageError('a flag follows >', "write the subject in quotes: '>'")
     }
 
     this.take(BLANKS)
     // Without a word after it, `<<` shifts a number: `$((1 << 2))`.
     if (/^\d*<<-?$/.test(redirection) && /['"\\\p{L}_]/u.test(this.peek())) {
-      this.documents.push(redirection.at(-1) + this.takeWord().replace(/['"\\]/g, ''))
+      const closingLine = this.takeWord().replace(/['"\\]/g, '')
+      this.documents.push({closingLine, allowsTabs: redirection.endsWith('-')})
     }
 
     return true
@@ -226,25 +240,21 @@ function quoteEnd(text: string, from: number, platform: NodeJS.Platform): number
   throw new Unfinished('a quote is not closed', (line) => line.includes(quote))
 }
 
-/**
- * The end of a here-document.
- *
- * @param end its last line; after `-`, tabs may precede that
- */
-function documentEnd(text: string, from: number, end: string): number {
+/** The position at the end of the closing line of a here-document. */
+function documentEnd(text: string, from: number, document: HereDocument): number {
   for (let at = from; at < text.length; ) {
     const newline = text.indexOf('\n', at)
     const next = newline < 0 ? text.length : newline
-    if (isEnd(text.slice(at, next), end)) return next
+    if (isClosingLine(text.slice(at, next), document)) return next
     at = next + 1
   }
-  throw unfinishedDocument(end)
+  throw unfinishedDocument(document)
 }
 
-const isEnd = (line: string, end: string) =>
-  (end[0] === '-' ? line.replace(/^\t+/, '') : line) === end.slice(1)
+const isClosingLine = (line: string, {closingLine, allowsTabs}: HereDocument) =>
+  (allowsTabs ? line.replace(/^\t+/, '') : line) === closingLine
 
-const unfinishedDocument = (end: string) =>
-  new Unfinished(`the here-document (<<) is missing its closing line ${end.slice(1)}`, (line) =>
-    isEnd(line, end),
-  )
+function unfinishedDocument(document: HereDocument): Unfinished {
+  const problem = `the here-document (<<) is missing its closing line ${document.closingLine}`
+  return new Unfinished(problem, (line) => isClosingLine(line, document))
+}
