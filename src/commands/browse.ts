@@ -64,7 +64,7 @@ export default class Browse extends NatsCommand {
     if (flags['read-only']) process.env.NATS_READ_ONLY = '1'
     this.decodeFlags = flags
     const browser = new Browser({
-      target: await this.openTarget(),
+      target: await this.openFirstTarget(),
       connect: (context) => this.switchTo(context),
       styles: await styles(),
       // The command gets the terminal until it ends. `live` exists before the first key arrives.
@@ -102,25 +102,41 @@ export default class Browse extends NatsCommand {
     }
   }
 
-  /** Connects to the context in use, or another one. */
-  private async openTarget(context?: string): Promise<BrowseTarget> {
+  /** Connects with the settings of the command. */
+  private async openFirstTarget(): Promise<BrowseTarget> {
+    const settings = await this.settings()
+    const decoder = await this.decoderFor(settings.context)
+    this.shell = this.shellFor(settings)
+    return this.createTarget(await this.connect(), settings, decoder)
+  }
+
+  /** Connects to another context, and closes the previous connections if that succeeds. */
+  private async switchTo(context: string): Promise<BrowseTarget> {
+    const {shell: oldShell} = this
+    const oldConnections = [...this.shownConnections]
     const settings = await this.settings(context)
     const decoder = await this.decoderFor(settings.context)
+    const nc = await this.connections.open(settings)
 
     // The shell reads the context again, and keeps it. It must find the same servers as the screen
     // shows.
-    if (context === undefined) this.shell = this.shellFor(settings)
-    const nc = context === undefined ? await this.connect() : await this.connections.open(settings)
-    if (context !== undefined) {
-      if (toJson(await this.settings(context)) !== toJson(settings)) {
-        throw new CliError(`context "${context}" was changed while connecting`, {
-          hint: 'select it again',
-        })
-      }
-      forgetVariables()
-      this.shell = this.shellFor(settings, context)
+    if (toJson(await this.settings(context)) !== toJson(settings)) {
+      throw new CliError(`context "${context}" was changed while connecting`, {
+        hint: 'select it again',
+      })
     }
+    forgetVariables()
+    this.shell = this.shellFor(settings, context)
 
+    const target = this.createTarget(nc, settings, decoder)
+    this.shownConnections.splice(0, oldConnections.length)
+    await oldShell?.close()
+    await Promise.all(oldConnections.map((connection) => closeConnection(connection)))
+    return target
+  }
+
+  /** Creates the sections for a connection. `shell` must already have the same settings. */
+  private createTarget(nc: NatsConnection, settings: Settings, decoder: Decoder): BrowseTarget {
     this.shownConnections.push(nc)
 
     // Each refresh would repeat a refused request.
@@ -173,17 +189,6 @@ export default class Browse extends NatsCommand {
       hasFixedSettings: true,
       reporter: this.reporter,
     })
-  }
-
-  /** Opens another context. Nothing changes if that fails. */
-  private async switchTo(context: string): Promise<BrowseTarget> {
-    const {shell} = this
-    const old = [...this.shownConnections]
-    const target = await this.openTarget(context)
-    this.shownConnections.splice(0, old.length)
-    await shell?.close()
-    await Promise.all(old.map((connection) => closeConnection(connection)))
-    return target
   }
 
   /** The servers as a user of the system account sees them, if there is a context for it. */

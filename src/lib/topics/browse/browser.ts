@@ -109,6 +109,10 @@ export class Browser {
     return this.pages.at(-1)!
   }
 
+  private get isAwaitingData(): boolean {
+    return this.completedRequest < this.latestRequest
+  }
+
   private get size(): Size {
     const reserved = OTHER_LINES + statusLines() + (this.alert ? 1 : 0)
     return {width: columns(), height: Math.max(1, rows() - reserved)}
@@ -147,65 +151,61 @@ export class Browser {
   }
 
   /**
-   * Handles a key.
+   * Handles a key, or queues it.
    *
    * @returns false for one that ends the program
    */
   press(key: string): boolean {
-    if (key === 'resize') return this.requestData()
-    if (this.openPrompt) return this.editPrompt(this.openPrompt, key)
-    if (key === 'q' || key === 'ctrl+c') return false
+    if (key === 'resize') this.requestData()
+    else if (this.openPrompt) this.editPrompt(this.openPrompt, key)
+    else if (key === 'q' || key === 'ctrl+c') return false
+    else if (this.isBehindQueue(key)) this.queuedKeys.push(key)
+    else this.pressOnPage(key)
+    return true
+  }
 
-    if (this.isSwitching || (key !== 'escape' && this.queuedKeys.length > 0)) {
-      this.queuedKeys.push(key)
-      return true
-    }
+  /** Escape overtakes the queued keys, so that it can cancel them. */
+  private isBehindQueue(key: string): boolean {
+    return this.isSwitching || (key !== 'escape' && this.queuedKeys.length > 0)
+  }
 
+  private pressOnPage(key: string): void {
     this.notice = ''
     const {view} = this.page
 
     // Without the data, the selection cannot move, and the next key would act on another item than
     // the user meant.
-    if (
-      !view.isReady &&
-      this.completedRequest < this.latestRequest &&
-      getScrollDistance(key, 1) !== undefined
-    ) {
+    const isScrollKey = getScrollDistance(key, 1) !== undefined
+    if (isScrollKey && !view.isReady && this.isAwaitingData) {
       this.queuedKeys.push(key)
-      return true
+      return
     }
 
     const needsData = view.press(key, this.size)
-    if (needsData !== undefined) return needsData ? this.requestData() : true
-    return this.runShortcut(key)
+    if (needsData === undefined) this.runShortcut(key)
+    else if (needsData) this.requestData()
   }
 
-  /** Handles a key that the view does not know. Returns as `press`. */
-  private runShortcut(key: string): boolean {
+  /** Handles a key that the view does not know. */
+  private runShortcut(key: string): void {
     const {view} = this.page
-    if (key === 'escape') return this.goBack()
-    if (this.target.sections[Number(key) - 1]) return this.showSection(Number(key) - 1)
-
+    const section = Number(key) - 1
     const prompt = view.prompts.find((prompt) => prompt.key === key)
-    if (prompt) {
-      this.openPrompt = {prompt, text: prompt.initial()}
-    } else if (key === 'tab') {
-      return this.switchTab()
-    } else if (key === '?') {
-      return this.pushPage(helpPage(view))
-    } else if (key === 'r') {
-      return this.requestData()
-    } else if (key === 'c') {
-      return this.pushPage(contextList(this.target.place, (name) => void this.switchTo(name)))
-    } else if (key === ':') {
-      this.options.run('')
-    } else if (this.completedRequest < this.latestRequest) {
-      this.queuedKeys.push(key)
-    } else {
-      this.actOnSelection(key, view)
-    }
 
-    return true
+    if (key === 'escape') this.goBack()
+    else if (this.target.sections[section]) this.showSection(section)
+    else if (prompt) this.openPrompt = {prompt, text: prompt.initial()}
+    else if (key === 'tab') this.switchTab()
+    else if (key === '?') this.pushPage(helpPage(view))
+    else if (key === 'r') this.requestData()
+    else if (key === 'c') this.showContexts()
+    else if (key === ':') this.options.run('')
+    else if (this.isAwaitingData) this.queuedKeys.push(key)
+    else this.actOnSelection(key, view)
+  }
+
+  private showContexts(): void {
+    this.pushPage(contextList(this.target.place, (name) => void this.switchTo(name)))
   }
 
   /** Handles a key for the selected item. */
@@ -216,18 +216,17 @@ export class Browser {
     if (action) this.options.run(action.line)
   }
 
-  private editPrompt(openPrompt: {prompt: Prompt; text: string}, key: string): true {
+  private editPrompt(openPrompt: {prompt: Prompt; text: string}, key: string): void {
     if (key === 'return') this.submitPrompt(openPrompt.prompt, openPrompt.text)
     if (['return', 'escape', 'ctrl+c'].includes(key)) this.openPrompt = undefined
     else if (key === 'backspace') openPrompt.text = [...openPrompt.text].slice(0, -1).join('')
     else if (key === 'ctrl+u') openPrompt.text = ''
     else if ([...key].length === 1) openPrompt.text += key
-    return true
   }
 
   private async submitPrompt({apply}: Prompt, text: string): Promise<void> {
     const search = new AbortController()
-    // The next keys wait for the result.
+    // The request begins now, so that the next keys are queued until there is a result.
     this.latestRequest++
 
     try {
@@ -257,7 +256,7 @@ export class Browser {
     } catch (error) {
       const {message, hint} = describeError(error)
       this.notice = hint ? `${message}: ${hint}` : message
-      // The waiting keys were meant for the other context.
+      // The queued keys were meant for the other context.
       this.queuedKeys = []
     }
 
@@ -265,39 +264,38 @@ export class Browser {
     this.requestData()
   }
 
-  private requestData(): true {
+  private requestData(): void {
     this.latestRequest++
     this.options.refresh()
-    return true
   }
 
-  private showSection(section: number): true {
+  private showSection(section: number): void {
     this.section = section
     this.pages = [openPage(this.target.sections[section]!)]
-    return this.requestData()
+    this.requestData()
   }
 
-  private pushPage(page: BrowsePage): true {
+  private pushPage(page: BrowsePage): void {
     this.pages.push(openPage(page))
-    return this.requestData()
+    this.requestData()
   }
 
   /** Drops the queued keys. Stops a search if there is one, and otherwise closes the page. */
-  private goBack(): true {
+  private goBack(): void {
     this.queuedKeys = []
     this.search?.abort()
-    if (this.search || this.pages.length === 1) return true
+    if (this.search || this.pages.length === 1) return
     this.pages.pop()
-    return this.requestData()
+    this.requestData()
   }
 
-  private switchTab(): true {
+  private switchTab(): void {
     const {page} = this
     const labels = Object.keys(page.tabs)
-    if (labels.length === 1) return true
+    if (labels.length === 1) return
     const tab = labels[(labels.indexOf(page.tab) + 1) % labels.length]!
     this.pages.splice(-1, 1, openPage(page, tab))
-    return this.requestData()
+    this.requestData()
   }
 
   draw(): Text {
@@ -329,7 +327,7 @@ export class Browser {
   }
 
   private explainEmptyView(): string {
-    if (this.completedRequest < this.latestRequest) return 'Reading …'
+    if (this.isAwaitingData) return 'Reading …'
     if (!this.loadError) return this.page.view.empty
     return `${this.loadError}\n\nPress r to try again, c for another context, or 5 for the servers.`
   }
@@ -397,8 +395,9 @@ export class Browser {
     ]
 
     const always = ['?: keys', 'q: quit']
-    while (optional.length > 0 && [...optional, ...always].join('  ').length > this.size.width)
+    while (optional.length > 0 && [...optional, ...always].join('  ').length > this.size.width) {
       optional.pop()
+    }
     return [...optional, ...always]
   }
 }

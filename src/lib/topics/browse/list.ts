@@ -124,7 +124,10 @@ export class ListView implements View {
       ? result.items.findIndex((item) => item.name === selectedName)
       : -1
     if (newIndex >= 0) this.selected = first + newIndex
-    if (this.moveSelection(0, size)) await this.load(size)
+
+    // If the list has shrunk or the screen has another size, the window may have to move.
+    const hasScrolled = this.moveSelection(0, size)
+    if (hasScrolled) await this.load(size)
   }
 
   draw({width}: Size, styles: Styles): Text[] {

@@ -187,9 +187,9 @@ export class MessageView implements View {
       const {body} = frame
       const {sequence, time} = delivered
       const text = body.toString('utf8', 0, PREVIEW)
-      return (
-        rows.push({sequence, time, subject: frame.subject, size: body.length, body: text}) >= count
-      )
+      rows.push({sequence, time, subject: frame.subject, size: body.length, body: text})
+      // True ends the reading.
+      return rows.length >= count
     }
 
     const start = await this.startOf(resolvedPlace, count, state)
@@ -269,34 +269,42 @@ export class MessageView implements View {
     if (distance === undefined) return undefined
     if (!this.rows || this.isStale) return false
 
-    const first = this.rows[0]
-    const last = this.rows.at(-1)
-    const targetIndex = this.selected + distance
-    if (distance === -Infinity) return this.goTo({from: {sequence: 1}})
-    if (distance === Infinity) return this.goTo('newest')
-    if (targetIndex < 0 && first && this.selected === 0) return this.goTo({before: first.sequence})
-    if (
-      targetIndex >= this.rows.length &&
-      last &&
-      this.selected === this.rows.length - 1 &&
-      this.place !== 'newest'
-    ) {
-      return this.goTo({from: {sequence: plus(last.sequence, 1)}})
+    const place = this.findPlaceBeyond(this.rows, distance)
+    if (place) {
+      this.goTo(place)
+      return true
     }
 
+    const targetIndex = this.selected + distance
     this.selected = Math.max(0, Math.min(targetIndex, this.rows.length - 1))
     // New messages must not move the selected one.
     if (this.place === 'newest' && targetIndex < this.rows.length - 1) {
-      this.place = {from: {sequence: first!.sequence}}
+      this.place = {from: {sequence: this.rows[0]!.sequence}}
     }
 
     return false
   }
 
-  private goTo(place: Place): true {
+  /**
+   * The place to which a key leads, or undefined if it moves within the rows. Except for Home and
+   * End, a key leaves the rows only from the first or the last one.
+   */
+  private findPlaceBeyond(rows: Row[], distance: number): Place | undefined {
+    if (distance === -Infinity) return {from: {sequence: 1}}
+    if (distance === Infinity) return 'newest'
+
+    const row = rows[this.selected]
+    if (!row) return undefined
+    if (distance < 0 && row === rows[0]) return {before: row.sequence}
+    if (distance > 0 && row === rows.at(-1) && this.place !== 'newest') {
+      return {from: {sequence: plus(row.sequence, 1)}}
+    }
+    return undefined
+  }
+
+  private goTo(place: Place): void {
     this.place = place
     this.isStale = true
-    return true
   }
 
   /** Goes to the next message that contains a text. */
