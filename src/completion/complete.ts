@@ -96,10 +96,9 @@ export async function findCandidates(
   ]
   const commands = line.isCommand ? suggestCommands(line, extras) : []
   if (!declared) {
-    return select(
-      line.command && !word && commands.length === 0 ? suggestFlags(line) : commands,
-      word,
-    )
+    // After the last argument of a command, flags are offered even before a dash is typed.
+    const takesOnlyFlags = line.command && commands.length === 0
+    return select(takesOnlyFlags && !word ? suggestFlags(line) : commands, word)
   }
   if (declared.options) return select(declared.options, word, lead)
 
@@ -128,6 +127,7 @@ function suggestCommands({node, word}: CommandLine, extras: Candidate[]): Candid
 
 /** Flags that can still be given. `--no-…` is offered after `--n`. */
 function suggestFlags({flags, given, word, command}: CommandLine): Candidate[] {
+  // A contradiction can name `no-ack`, which `given` has as `--ack` with the value false.
   const isGiven = (name: string) =>
     given[`--${name}`]?.some((value) => value !== false) ||
     given[`--${name.replace(/^no-/, '')}`]?.includes(false)

@@ -1,6 +1,7 @@
 import {basename, join} from 'node:path'
 import {UsageError} from '#core/base/errors.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
+import {readBashLine} from './bash-line.ts'
 
 /** A word that can be completed at the cursor, with a short description. */
 export type Candidate = {value: string; about?: string}
@@ -84,86 +85,6 @@ export const bash: ShellAdapter = {
 
     return {words: words.slice(1), print}
   },
-}
-
-type BashLine = {
-  /** The words without quotes and redirections, starting with the program's name. */
-  words: string[]
-  /**
-   * The beginning of the last word that bash keeps: it only replaces the part after the last break
-   * or open quote.
-   */
-  kept: string
-  /** The quote that is open at the cursor, or ''. */
-  quote: string
-  /** Whether the last word is the file of a redirection. */
-  isTarget: boolean
-}
-
-/**
- * Parses a simple command up to the cursor. COMP_WORDS cannot be used, because bash splits words at
- * `:` and `=`.
- *
- * @param breaks characters at which readline splits words: COMP_WORDBREAKS
- */
-export function readBashLine(line: string, breaks: string): BashLine {
-  const words: string[] = []
-  let word = ''
-  let begun = false
-  let isTarget = false
-  let quote = ''
-
-  /** Length of the part that is kept, with and without an open quote. */
-  let opened = 0
-  let broken = 0
-  const end = () => {
-    if (begun && !isTarget) words.push(word)
-    if (begun) isTarget = false
-    word = ''
-    begun = false
-    broken = 0
-  }
-
-  const readUnquoted = (char: string) => {
-    if (/\s/.test(char)) {
-      end()
-    } else if (/[<>]/.test(char)) {
-      // A number before it is a file descriptor: 2>
-      if (/^(\d+|&)$/.test(word)) begun = false
-      end()
-      isTarget = true
-    } else if (/["']/.test(char)) {
-      begun = true
-      quote = char
-      opened = word.length
-    } else {
-      begun = true
-      word += char
-      if (breaks.includes(char)) broken = word.length
-    }
-  }
-
-  for (let i = 0; i < line.length; i++) {
-    const char = line.charAt(i)
-    if (char === '\\' && quote !== "'") {
-      const next = line.charAt(++i)
-      begun = true
-      word += quote === '' || '$`"\\'.includes(next) ? next : `\\${next}`
-    } else if (quote === '') {
-      readUnquoted(char)
-    } else if (char === quote) {
-      quote = ''
-    } else {
-      word += char
-    }
-  }
-
-  return {
-    words: isTarget ? words : [...words, word],
-    kept: word.slice(0, quote ? opened : broken),
-    quote,
-    isTarget,
-  }
 }
 
 const zshScript = `#compdef nats nats.js

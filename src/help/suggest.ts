@@ -2,6 +2,7 @@
 // from another program (`describe`), a command of another topic, or a typing error. Suggestions are
 // command lines without `nats`. As in COMMAND_SYNONYMS, the names of commands can be followed by
 // placeholders in capitals and by flags: `cat STREAM --last 10`. The ID '' is that of the root.
+// `isSecret` marks a word that may be the rest of a secret with a space, typed without quotes.
 
 import {findSimilarWord, toTypedCommand} from '#core/base/flag-words.ts'
 import {
@@ -95,16 +96,18 @@ export function replaceSynonym(
   {root}: Index,
   readFile: (name: string) => string,
 ): string[] | undefined {
+  if (isHelp || isSecret) return undefined
+
   // In `list streams`, the second word is not an argument.
   const [next = ''] = following
-  if (isHelp || isSecret || (!id && /^\w/.test(next) && findByNameOrSynonym(next, root)))
-    return undefined
+  if (!id && /^\w/.test(next) && findByNameOrSynonym(next, root)) return undefined
 
   // Only the exact word counts: LOGS in `stream LOGS info` is a name.
   const [ourLine = ''] =
     Object.entries(COMMAND_SYNONYMS).find(
       ([ours, others]) => others.split(' ').includes(word) && hasCommand(topic, ours.split(' ')),
     ) ?? []
+  // Placeholders such as BUCKET are left out, because the user's own arguments follow.
   const names = ourLine.split(' ').filter((name) => !/^[A-Z]+$/.test(name))
   const meant = names.reduce<Node | undefined>((above, name) => above?.children[name], topic)?.id
   // Rows with a topic are for the first word of a line.

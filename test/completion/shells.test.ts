@@ -1,5 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {bash, powershell, readBashLine} from '../../src/completion/shells.ts'
+import {readBashLine} from '../../src/completion/bash-line.ts'
+import {bash, powershell} from '../../src/completion/shells.ts'
 
 /** The default of COMP_WORDBREAKS. */
 const BREAKS = ' \t\n"\'><=;|&(:'
