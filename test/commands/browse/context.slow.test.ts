@@ -124,4 +124,15 @@ describe('browse', () => {
     viewer.press('a')
     await viewer.sees(/> consumer add NEW $/m)
   })
+
+  test('ignores PgUp in a stream without messages', async () => {
+    const {nats, url} = await startServer({jetstream: true})
+    await (await connectTo(url)).createStream('EMPTY')
+    const viewer = new Viewer(nats.inTerminal('browse', {env: {NATS_URL: url}}))
+    await viewer.sees(/❯ EMPTY/)
+    viewer.press('return', 'tab')
+    await viewer.sees(/There are no messages yet/)
+    viewer.press('pageup', 'q')
+    expect((await viewer.running.done).code).toBe(0)
+  })
 })

@@ -275,11 +275,14 @@ export class MessageView implements View {
       return true
     }
 
+    const [first] = this.rows
+    if (!first) return false
+
     const targetIndex = this.selected + distance
     this.selected = Math.max(0, Math.min(targetIndex, this.rows.length - 1))
     // New messages must not move the selected one.
     if (this.place === 'newest' && targetIndex < this.rows.length - 1) {
-      this.place = {from: {sequence: this.rows[0]!.sequence}}
+      this.place = {from: {sequence: first.sequence}}
     }
 
     return false
