@@ -98,6 +98,16 @@ describe('browse', () => {
     expect(viewer.running.stdout()).not.toContain('\u001b]')
   })
 
+  test('moves the selection for keys that are pressed while messages are read', async () => {
+    const viewer = browse()
+    await viewer.sees(/❯ ORDERS/)
+    viewer.press('return', 'tab')
+    await viewer.sees(/\[Messages\][\s\S]*❯ +61 /)
+    // One write, so that the keys arrive before the first messages.
+    viewer.press('\u001b[Hjj')
+    await viewer.sees(/❯ +3 /)
+  })
+
   test('decodes a body with the encoding in its headers', async () => {
     await onApp([
       'publish',

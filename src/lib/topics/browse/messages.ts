@@ -87,7 +87,7 @@ export class MessageView implements View {
   }
 
   get isReady(): boolean {
-    return this.rows !== undefined
+    return !this.isStale
   }
 
   get caption(): string {
