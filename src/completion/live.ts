@@ -3,7 +3,7 @@ import {readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {parsePlainJson} from '#core/base/json.ts'
 import {waitAtMost} from '#core/base/timer.ts'
-import {openConnection} from '#core/connection/connect.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
 import {contextInUse} from '#core/connection/context-store/store.ts'
 import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
 import {listPasswordManagerSettings} from '#core/connection/login/secrets.ts'
@@ -118,8 +118,13 @@ async function requestNames(
   const complete = await withServersOfNsc({...settings, timeout})
   const system = SYSTEM_KINDS.includes(kind) ? withLocalSystemLogin(complete) : undefined
   const connection = await openConnection(system ?? complete, {reporter: SILENT})
-  await lists[kind](createApi(connection, complete), givenNames, (name) => void found.add(name))
-  return true
+  try {
+    await lists[kind](createApi(connection, complete), givenNames, (name) => void found.add(name))
+    return true
+  } finally {
+    // In `nats shell`, the process goes on. The names need not wait for the connection to close.
+    void closeConnection(connection)
+  }
 }
 
 /** Calls `add` with each name as it arrives, because a long list may not be complete in time. */

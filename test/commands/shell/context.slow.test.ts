@@ -181,6 +181,17 @@ describe('a script with --keep-going', () => {
   })
 })
 
+test('Tab leaves no connection open', async () => {
+  const countConnections = async () =>
+    ((await (await fetch(`${here.httpUrl}/varz`)).json()) as {connections: number}).connections
+  const before = await countConnections()
+
+  const type = typist(unconnected.inTerminal('shell', {home, timeout: 60_000}))
+  await type('', /here> $/)
+  await type('stream info ON_\t', /ON_HERE $/)
+  await expect.poll(countConnections).toBeLessThanOrEqual(before)
+})
+
 test('the prompt shows where commands go', async () => {
   const shell = unconnected.inTerminal('shell', {home, timeout: 60_000})
   const type = typist(shell)
