@@ -69,7 +69,7 @@ export default class ShellCommand extends NatsCommand {
       await shell.close()
     }
 
-    if (shell.exitCode !== 0) throw new PassedOnExit(shell.exitCode)
+    if (shell.exitCode) throw new PassedOnExit(shell.exitCode)
   }
 
   /** Runs commands from the terminal until Ctrl+D or `exit`. */
@@ -128,21 +128,25 @@ export default class ShellCommand extends NatsCommand {
       return code
     }
 
+    const throwIfLinesFailed = () => {
+      // A number after `exit` takes precedence.
+      if (failed === 0 || shell.exitCode !== undefined) return
+      throw new CliError(`${failed} of ${number} lines failed`, {exitCode: ExitCode.Partial})
+    }
+
     for await (const lines of readLines(toUtf8(input), MAX_LINE_BYTES)) {
       for (const line of lines) {
         number++
         if (!reader.isOpen) begun = number
         const command = reader.add(line.toString().replace(/\r$/, ''))
-        if (command !== undefined && (await run(command)) === 'exit') return
+        if (command !== undefined && (await run(command)) === 'exit') return throwIfLinesFailed()
       }
     }
 
     // An incomplete command fails, and reports what is missing.
     const rest = reader.take()
     if (rest !== undefined) await run(rest)
-    if (failed > 0) {
-      throw new CliError(`${failed} of ${number} lines failed`, {exitCode: ExitCode.Partial})
-    }
+    throwIfLinesFailed()
   }
 }
 

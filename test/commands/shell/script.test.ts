@@ -69,6 +69,15 @@ describe('a script', () => {
     )
   })
 
+  test.each([
+    ['exit', 9],
+    ['exit 0', 0],
+    ['exit 4', 4],
+  ])('with --keep-going, ends after a failure and `%s` with %i', async (exit, code) => {
+    const lines = `kv get CONFIG nope\n${exit}\nkv get CONFIG theme --raw`
+    expect(await script(lines, '--keep-going')).toMatchObject({stdout: '', code})
+  })
+
   test('passes pipes and redirections to a shell, and runs a file', async () => {
     const cwd = temporaryFolder()
     writeFileSync(

@@ -100,8 +100,8 @@ export class Shell implements ShellSession {
   isRunning = false
   /** The first signal that arrived during the last line. */
   signal: NodeJS.Signals | undefined
-  /** The number after `exit`. */
-  exitCode = 0
+  /** The number after `exit`; undefined if none was given. */
+  exitCode: number | undefined
   /**
    * Whether the last line failed to switch the server, so that further lines would act on the wrong
    * one.
@@ -273,7 +273,7 @@ export class Shell implements ShellSession {
     switch (name) {
       case 'exit':
       case 'quit':
-        this.exitCode = Number(args[0] ?? 0) & 255
+        this.exitCode = args[0] === undefined ? undefined : Number(args[0]) & 255
         return 'exit'
       case 'use': {
         const [context] = args
