@@ -78,6 +78,14 @@ describe('a script', () => {
     expect(await script(lines, '--keep-going')).toMatchObject({stdout: '', code})
   })
 
+  test('ends with an error if the word after `exit` is not a number', async () => {
+    expect(await script('exit abc\nkv get CONFIG theme --raw', '--keep-going')).toMatchObject({
+      stdout: '',
+      stderr: expect.stringContaining('exit needs a number'),
+      code: 2,
+    })
+  })
+
   test('passes pipes and redirections to a shell, and runs a file', async () => {
     const cwd = temporaryFolder()
     writeFileSync(

@@ -157,7 +157,7 @@ export class Shell implements ShellSession {
   }
 
   /** Runs `work`. If that throws, this prints the error and returns its exit code. */
-  private async reportErrors(work: () => Promise<number | 'exit'>): Promise<number | 'exit'> {
+  private async reportErrors<T>(work: () => Promise<T>): Promise<T | number> {
     try {
       return await work()
     } catch (error) {
@@ -273,7 +273,7 @@ export class Shell implements ShellSession {
     switch (name) {
       case 'exit':
       case 'quit':
-        this.exitCode = args[0] === undefined ? undefined : Number(args[0]) & 255
+        this.exitCode = args[0] === undefined ? undefined : await this.readExitCode(args[0])
         return 'exit'
       case 'use': {
         const [context] = args
@@ -307,6 +307,14 @@ export class Shell implements ShellSession {
     })
     if (argv.length === 1 && argv[0] === 'help') printLines(renderBuiltinHelp())
     return code
+  }
+
+  /** As in bash, a word that is no number is reported, and the shell ends with that failure. */
+  private readExitCode(word: string): Promise<number> {
+    return this.reportErrors(async () => {
+      if (Number.isNaN(Number(word))) throw new UsageError('exit needs a number')
+      return Number(word) & 255
+    })
   }
 
   get flags(): string[] {
