@@ -10,8 +10,8 @@ import type {GivenWords} from './line.ts'
  * The entry with the longest scope takes precedence.
  *
  * `server` is an address, `member` the name of a server of the system, `topic` a command or topic
- * of this program, `stream subject` one in the configuration of a stream, and `new` a name that does
- * not exist yet.
+ * of this program, `stream subject` one in the configuration of a stream, and `new` a name that
+ * does not exist yet.
  */
 const ENTRIES_BY_KIND = {
   stream: 'stream, export names, stream:copy source, subscribe --stream, STREAM',
