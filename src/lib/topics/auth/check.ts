@@ -4,7 +4,7 @@ import {statIfExists} from '#core/os/files.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {duration} from '#core/output/human.ts'
 import type {Finding} from '#core/output/layout/findings.ts'
-import {checkNumbers, hasJetStream} from './account/limits.ts'
+import {checkImportExportLimits, hasJetStream} from './account/limits.ts'
 import {hasPermissions, splitSubjects} from './account/user-limits.ts'
 import {checkCallout} from './callout/settings.ts'
 import {localSubject} from './change/exports.ts'
@@ -65,17 +65,20 @@ export const CHECKS = {
 export function checkStore(only: string | undefined, expiry: number) {
   const damaged: Finding[] = []
   const onBroken = ({message}: Error) => damaged.push(critical('damaged', 'store', message))
-  const all = listOperators(onBroken).filter(({name}) => only === undefined || name === only)
-  const accounts = all.flatMap((operator) => listAccounts(operator, onBroken))
+  const operators = listOperators(onBroken).filter(({name}) => only === undefined || name === only)
+  const accounts = operators.flatMap((operator) => listAccounts(operator, onBroken))
   const users = accounts.flatMap((account) => listUsers(account, onBroken))
 
   const findings = [
     ...damaged,
-    ...all.flatMap((operator) => [...checkOperator(operator, expiry)]),
+    ...operators.flatMap((operator) => [...checkOperator(operator, expiry)]),
     ...accounts.flatMap((account) => [...checkAccount(account, accounts, expiry)]),
     ...users.flatMap((user) => [...checkUser(user, expiry)]),
   ]
-  return {findings, counts: {operators: all.length, accounts: accounts.length, users: users.length}}
+  return {
+    findings,
+    counts: {operators: operators.length, accounts: accounts.length, users: users.length},
+  }
 }
 
 type Check = keyof typeof CHECKS
@@ -109,14 +112,18 @@ function* checkAccount(account: Account, accounts: Account[], expiry: number): I
   }
 
   if (!isTrusted(account)) yield critical('signers', object, `signed by ${account.claims.iss}`)
-  for (const evidence of rejectedSettings(account)) yield critical('rejected', object, evidence)
+  for (const evidence of describeRejectedSettings(account)) {
+    yield critical('rejected', object, evidence)
+  }
   if (isSystem(account) && hasJetStream(account.claims.nats.limits)) {
     const evidence =
       'the system account has JetStream, so servers cannot start; turn it off, and push'
     const command = shellLine`nats auth account edit ${account.name} --no-jetstream --operator ${account.operator.name}`
     yield {...critical('rejected', object, evidence), command}
   }
-  for (const evidence of lostImports(account, accounts)) yield critical('imports', object, evidence)
+  for (const evidence of describeUnusableImports(account, accounts)) {
+    yield critical('imports', object, evidence)
+  }
   for (const {severity, evidence} of checkCallout(account, accounts)) {
     yield {check: 'callout', severity, object, evidence}
   }
@@ -144,8 +151,8 @@ function* checkUser(user: User, expiry: number): Iterable<Finding> {
     yield warning('revoked', object, remedy)
   }
 
-  const own = role?.template ?? claims.nats
-  if (!hasPermissions(own) && !hasPermissions(account.claims.nats.default_permissions)) {
+  const permissions = role?.template ?? claims.nats
+  if (!hasPermissions(permissions) && !hasPermissions(account.claims.nats.default_permissions)) {
     yield warning('permissions', object, 'no permissions set')
   }
   yield* checkMode(object, credsFile(account.operator.name, account.name, user.name))
@@ -171,7 +178,9 @@ function* checkClaims(object: string, claims: Claims, expiry: number): Iterable<
 }
 
 function* checkMode(object: string, file: string): Iterable<Finding> {
-  if (isOpen(file)) yield {...critical('readable', object, file), command: `chmod 600 ${file}`}
+  if (isAccessibleToOthers(file)) {
+    yield {...critical('readable', object, file), command: `chmod 600 ${file}`}
+  }
 }
 
 function* checkCommas(object: string, {pub, sub}: Permissions = {}): Iterable<Finding> {
@@ -184,14 +193,14 @@ function* checkCommas(object: string, {pub, sub}: Permissions = {}): Iterable<Fi
   }
 }
 
-/** Servers accept a user of a role only without any. */
+/** Servers accept a user of a role only if it has no permissions or limits of its own. */
 const hasOwnSettings = (nats: UserLimits): boolean =>
   hasPermissions(nats) ||
   Boolean(nats.subs || nats.data || nats.payload || nats.bearer_token || nats.times_location) ||
   [nats.src, nats.times, nats.allowed_connection_types].some((list) => list?.length)
 
-/** Whether other users can read a file. On Windows the mode does not show this. */
-function isOpen(file: string): boolean {
+/** Whether other users have any access to a file. On Windows the mode does not show this. */
+function isAccessibleToOthers(file: string): boolean {
   const mode = statIfExists(file)?.mode ?? 0
   return !isWindows && (mode & 0o077) !== 0
 }
@@ -199,10 +208,11 @@ function isOpen(file: string): boolean {
 /**
  * Describes settings that servers reject: too many imports or exports, and invalid local subjects.
  */
-function rejectedSettings({name, claims}: Account): string[] {
+function describeRejectedSettings({name, claims}: Account): string[] {
+  // Compared with an empty account, every excess counts as new.
   const empty = {...claims, nats: {type: 'account' as const}}
   const checks = [
-    () => checkNumbers(claims.nats, {name, claims: empty}),
+    () => checkImportExportLimits(claims.nats, {name, claims: empty}),
     ...(claims.nats.imports ?? []).map(
       (item) => () => checkRenaming(item.subject, localSubject(item)),
     ),
@@ -222,7 +232,7 @@ function rejectedSettings({name, claims}: Account): string[] {
  * Describes imports that the exporting account does not export to this account. Skips accounts that
  * are not stored.
  */
-function lostImports({claims}: Account, accounts: Account[]): string[] {
+function describeUnusableImports({claims}: Account, accounts: Account[]): string[] {
   return (claims.nats.imports ?? []).flatMap((imported) => {
     const source = accounts.find((account) => account.claims.sub === imported.account)
     if (!source) return []
@@ -239,7 +249,9 @@ function lostImports({claims}: Account, accounts: Account[]): string[] {
     }
 
     const {token} = imported
-    if (!exported.token_req || (token && isActivation(token, source, exported, wanted))) return []
+    if (!exported.token_req || (token && isAcceptedActivation(token, source, exported, wanted))) {
+      return []
+    }
     return `${localSubject(imported)}: account ${source.name} does not accept the activation token`
   })
 }
@@ -248,7 +260,12 @@ function lostImports({claims}: Account, accounts: Account[]): string[] {
  * Whether an activation token is valid now and not revoked, and the exporting account still has
  * the key that signed it.
  */
-function isActivation(token: string, source: Account, exported: Export, subject: string): boolean {
+function isAcceptedActivation(
+  token: string,
+  source: Account,
+  exported: Export,
+  subject: string,
+): boolean {
   try {
     const {claims} = readJwt<ActivationClaims>(token, 'activation token', 'activation')
     if (!covers(claims.nats.subject, subject)) return false

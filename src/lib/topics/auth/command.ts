@@ -1,3 +1,9 @@
+// An operator signs accounts, and an account signs users. Each is a JWT, whose content is called
+// its claims. `jwt/` signs and reads claims, and `store/` keeps them with their keys in the folders
+// of nsc. `account/` turns flags into claims, `change/` edits and saves them, `access/` works out
+// what a change permits or forbids, and `show/` prints them. `resolver/` pushes accounts to
+// servers, and `callout/` is the auth callout service.
+
 import type {KeyPair} from '@nats-io/nkeys'
 import type {Interfaces} from '@oclif/core'
 import {NatsCommand} from '#core/command.ts'

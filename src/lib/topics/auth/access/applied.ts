@@ -3,15 +3,18 @@ import type {AccountClaims, Claims, Permissions, Rules, UserLimits} from '../jwt
 import {findUserRole, type User} from '../store/store.ts'
 
 /*
- * The permissions that servers apply: `buildInternalNkeyUser` and `processUserPermissionsTemplate`
- * in their source.
+ * The permissions that servers apply to a user can differ from those in its JWT. A user of a role
+ * has those of the role's template, whose subjects may contain functions such as `{{name()}}`. If
+ * the user or role has no permissions, the account's defaults apply. In the source of the server,
+ * see `buildInternalNkeyUser` and `processUserPermissionsTemplate`.
  */
 
+/** The permissions and limits of a user or role. `UserLimits` holds both. */
 export type Applied = {
-  /** As stored in the user or role. */
-  own: UserLimits
-  /** With the account's defaults, and with the values of functions. */
-  limits: UserLimits
+  /** As written in the user or role. */
+  stored: UserLimits
+  /** As servers enforce them: with functions expanded, or with the account's defaults. */
+  effective: UserLimits
   usesDefaults: boolean
 }
 
@@ -40,6 +43,7 @@ export function applyToRole(
     subjects?.flatMap((subject) => expandFunctions(subject, account, user))
   const expandRules = (rules: Rules = {}): Rules => {
     const allow = expand(rules.allow)
+    // If no allowed subject is left, servers deny all. An empty list would allow all.
     const isEmptied = Boolean(rules.allow?.length) && !allow?.length
     return isEmptied ? {deny: ['>']} : {allow, deny: expand(rules.deny)}
   }
@@ -52,26 +56,30 @@ export function applyToRole(
   return withDefaults(template, limits, account)
 }
 
-/** A single permission of its own replaces all of the defaults. */
-function withDefaults(own: UserLimits, limits: UserLimits, {nats}: Claims<AccountClaims>): Applied {
+/** A single stored permission replaces all of the account's defaults. */
+function withDefaults(
+  stored: UserLimits,
+  limits: UserLimits,
+  {nats}: Claims<AccountClaims>,
+): Applied {
   const defaults: Permissions = nats.default_permissions ?? {}
-  const usesDefaults = !hasPermissions(own) && hasPermissions(defaults)
-  return {own, limits: usesDefaults ? {...limits, ...defaults} : limits, usesDefaults}
+  const usesDefaults = !hasPermissions(stored) && hasPermissions(defaults)
+  return {stored, effective: usesDefaults ? {...limits, ...defaults} : limits, usesDefaults}
 }
 
-const CALL = /(\{\{.*?\}\})/
+const FUNCTION_CALL = /(\{\{.*?\}\})/
 
 /** One subject for each combination of tags; none if a tag is missing. */
 function expandFunctions(subject: string, account: Claims, user?: Claims): string[] {
   let subjects = ['']
-  for (const part of subject.split(CALL)) {
-    const values = evaluate(part, account, user) ?? [part]
+  for (const part of subject.split(FUNCTION_CALL)) {
+    const values = expandPart(part, account, user) ?? [part]
     subjects = subjects.flatMap((start) => values.map((value) => start + value))
   }
   return subjects
 }
 
-function evaluate(call: string, account: Claims, user?: Claims): string[] | undefined {
+function expandPart(call: string, account: Claims, user?: Claims): string[] | undefined {
   const [, ofAccount, name, tag] =
     /^\{\{\s*(account-)?(name|subject|tag)\((.*)\)\s*\}\}$/.exec(call.toLowerCase()) ?? []
   const owner = ofAccount ? account : user

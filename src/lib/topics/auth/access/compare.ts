@@ -1,6 +1,6 @@
 import type {Account, User} from '../store/store.ts'
 import {compareAccounts} from './account.ts'
-import {type Effect, ownedBy} from './effect.ts'
+import {type Effect, prefixWithOwner} from './effect.ts'
 import {compareNewUser, compareRemovedUser, compareUsers} from './user.ts'
 
 /** A user can also be added or removed. */
@@ -18,11 +18,14 @@ const isOfAccount = (change: Change): change is {before: Account; after: Account
  */
 export function compareAccess(change: Change): Effect[] {
   if (isOfAccount(change)) {
-    return ownedBy(`account ${change.after.name}`, compareAccounts(change.before, change.after))
+    return prefixWithOwner(
+      `account ${change.after.name}`,
+      compareAccounts(change.before, change.after),
+    )
   }
 
   const title = ({name, account}: User) => `user ${name} of account ${account.name}`
   const {before, after} = change
-  if (!after) return ownedBy(title(before), compareRemovedUser(before))
-  return ownedBy(title(after), before ? compareUsers(before, after) : compareNewUser(after))
+  if (!after) return prefixWithOwner(title(before), compareRemovedUser(before))
+  return prefixWithOwner(title(after), before ? compareUsers(before, after) : compareNewUser(after))
 }

@@ -13,15 +13,14 @@ export type Effect = {
   permissionsOf?: string
 }
 
-export const named = (text: string): Effect => ({kind: 'named', text})
-export const implied = (text: string): Effect => ({kind: 'implied', text})
+export const namedEffect = (text: string): Effect => ({kind: 'named', text})
+export const impliedEffect = (text: string): Effect => ({kind: 'implied', text})
 
-/** No effect if there are no entries. */
-export const dropped = (list: string, entries: string[]): Effect[] =>
+/** One effect for all the entries that left a list, or none if there are no entries. */
+export const droppedEffects = (list: string, entries: string[]): Effect[] =>
   entries.length > 0 ? [{kind: 'dropped', text: `removed from ${list}: ${entries.join(', ')}`}] : []
 
-/** Says whose effects these are. */
-export const ownedBy = (owner: string, effects: Effect[]): Effect[] =>
+export const prefixWithOwner = (owner: string, effects: Effect[]): Effect[] =>
   effects.map((effect) => ({...effect, text: `${owner}: ${effect.text}`}))
 
 /** The entries that are not among the others. */

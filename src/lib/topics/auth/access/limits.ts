@@ -1,12 +1,13 @@
 import {shownLimit} from '../account/limits.ts'
 import type {AccountLimits, Claims, JetStreamLimits, UserLimits} from '../jwt/claims.ts'
-import {dropped, type Effect, named, ownedBy, without} from './effect.ts'
+import {droppedEffects, type Effect, namedEffect, prefixWithOwner, without} from './effect.ts'
 
-// Compares the limits of users, roles and accounts. Each has a flag, so none is lifted by the way.
+// Compares the limits of users, roles and accounts. A higher limit counts as a `named` effect,
+// because an edit does not raise one as a side effect.
 
 type Numbers<K extends string> = {[field in K]?: number | bigint}
 
-/** @param zero what a missing limit means */
+/** @param zero what a limit means that is missing or 0: nothing is allowed (0), or no limit (-1) */
 function compareNumbers<K extends string>(
   before: Numbers<NoInfer<K>>,
   after: Numbers<NoInfer<K>>,
@@ -17,23 +18,23 @@ function compareNumbers<K extends string>(
     const old = before[field] || zero
     const current = after[field] || zero
     if (old < 0 || (current >= 0 && current <= old)) return []
-    return named(`the limit ${field} rises from ${shownLimit(old)} to ${shownLimit(current)}`)
+    return namedEffect(`the limit ${field} rises from ${shownLimit(old)} to ${shownLimit(current)}`)
   })
 }
 
 export function compareValidity(before: Claims, after: Claims): Effect[] {
   const isLonger =
     (after.exp || Infinity) > (before.exp || Infinity) || (after.nbf ?? 0) < (before.nbf ?? 0)
-  return isLonger ? [named(after.exp ? 'it is valid for longer' : 'it does not expire')] : []
+  return isLonger ? [namedEffect(after.exp ? 'it is valid for longer' : 'it does not expire')] : []
 }
 
 /** For lists in which no entry means no restriction. */
 function compareList(list: string, before: string[] = [], after: string[] = []): Effect[] {
   if (before.length === 0) return []
-  if (after.length === 0) return [named(`its ${list} are no longer restricted`)]
+  if (after.length === 0) return [namedEffect(`its ${list} are no longer restricted`)]
   return [
-    ...without(after, before).map((entry) => named(`its ${list} now include ${entry}`)),
-    ...dropped(`its ${list}`, without(before, after)),
+    ...without(after, before).map((entry) => namedEffect(`its ${list} now include ${entry}`)),
+    ...droppedEffects(`its ${list}`, without(before, after)),
   ]
 }
 
@@ -50,7 +51,7 @@ export function compareUserLimits(before: UserLimits, after: UserLimits): Effect
       before.allowed_connection_types,
       after.allowed_connection_types,
     ),
-    ...(isBearer ? [named('the JWT alone is now enough to log in')] : []),
+    ...(isBearer ? [namedEffect('the JWT alone is now enough to log in')] : []),
   ]
 }
 
@@ -63,11 +64,11 @@ export function compareAccountLimits(
   return [
     ...compareNumbers(before, after, ['subs', 'data', 'payload', 'conn', 'leaf']),
     ...compareNumbers(before, after, ['imports', 'exports']),
-    ...(allowsBearer ? [named('bearer users are now allowed')] : []),
-    ...(allowsWildcards ? [named('exports with wildcards are now allowed')] : []),
+    ...(allowsBearer ? [namedEffect('bearer users are now allowed')] : []),
+    ...(allowsWildcards ? [namedEffect('exports with wildcards are now allowed')] : []),
     ...compareJetStream(before, after),
     ...Object.entries(after.tiered_limits ?? {}).flatMap(([tier, limits]) =>
-      ownedBy(tier, compareJetStream(before.tiered_limits?.[tier] ?? before, limits)),
+      prefixWithOwner(tier, compareJetStream(before.tiered_limits?.[tier] ?? before, limits)),
     ),
   ]
 }
@@ -79,6 +80,6 @@ function compareJetStream(before: JetStreamLimits, after: JetStreamLimits): Effe
     ...compareNumbers(before, after, ['mem_storage', 'disk_storage']),
     ...compareNumbers(before, after, ['streams', 'consumer', 'max_ack_pending'], -1),
     ...compareNumbers(before, after, ['mem_max_stream_bytes', 'disk_max_stream_bytes'], -1),
-    ...(isOptional ? [named('streams no longer need a size limit')] : []),
+    ...(isOptional ? [namedEffect('streams no longer need a size limit')] : []),
   ]
 }

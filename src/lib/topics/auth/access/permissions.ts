@@ -3,13 +3,16 @@ import {quote} from '#core/base/text.ts'
 import {covers, overlap} from '#core/message/subject.ts'
 import type {Permissions} from '../jwt/claims.ts'
 import type {Applied} from './applied.ts'
-import {dropped, type Effect, implied, named, without} from './effect.ts'
+import {droppedEffects, type Effect, impliedEffect, namedEffect, without} from './effect.ts'
+
+// A rule is an entry of an allow or deny list: a subject, which may be followed by a queue group.
+// A subject is permitted if an allow rule matches it and no deny rule does.
 
 const ACTIONS = {pub: 'publishing', sub: 'subscribing'}
 type Action = keyof typeof ACTIONS
 
 /** How long servers allow a reply by default, in nanoseconds. */
-const REPLY_TTL = 120e9
+const DEFAULT_REPLY_TTL = 120e9
 
 /** @param owner the public key of the user, role or account */
 export function comparePermissions(before: Applied, after: Applied, owner: string): Effect[] {
@@ -19,11 +22,11 @@ export function comparePermissions(before: Applied, after: Applied, owner: strin
     ...compareReplies(before, after),
   ]
 
-  const reason = explainSwitch(before, after)
+  const reason = explainSwitchOfDefaults(before, after)
   return effects.map(({kind, text}) => ({kind, text: text + reason, permissionsOf: owner}))
 }
 
-function explainSwitch(before: Applied, after: Applied): string {
+function explainSwitchOfDefaults(before: Applied, after: Applied): string {
   if (before.usesDefaults === after.usesDefaults) return ''
   return after.usesDefaults
     ? " (without permissions of its own, it has the account's defaults)"
@@ -39,74 +42,88 @@ function listAllowed(action: Action, permissions: Permissions): string[] {
 
 function compareSubjects(action: Action, before: Applied, after: Applied): Effect[] {
   const doing = ACTIONS[action]
-  const deny = after.limits[action]?.deny ?? []
-  const wasAllowed = listAllowed(action, before.limits)
-  const allowed = listAllowed(action, after.limits).filter((rule) => !isCovered(rule, deny))
+  const deny = after.effective[action]?.deny ?? []
+  const wasAllowed = listAllowed(action, before.effective)
+  const allowed = listAllowed(action, after.effective).filter((rule) => !isCovered(rule, deny))
 
   // A list is always given as a whole, so each entry of a changed one was typed.
-  const {allow: own = []} = after.own[action] ?? {}
-  const isTyped = own.length > 0 && !isDeepStrictEqual(own, before.own[action]?.allow)
+  const {allow: own = []} = after.stored[action] ?? {}
+  const isTyped = own.length > 0 && !isDeepStrictEqual(own, before.stored[action]?.allow)
   const added = allowed
     .filter((rule) => !isCovered(rule, wasAllowed))
-    .map((rule) => (isTyped ? named : implied)(`${doing} to ${show(rule)} is now allowed`))
+    .map((rule) =>
+      (isTyped ? namedEffect : impliedEffect)(`${doing} to ${showRule(rule)} is now allowed`),
+    )
 
-  const undenied = (before.limits[action]?.deny ?? []).filter((rule) => !isCovered(rule, deny))
+  const undenied = (before.effective[action]?.deny ?? []).filter((rule) => !isCovered(rule, deny))
   const opened = undenied.filter((rule) => allowed.some((other) => mayOverlap(rule, other)))
   const reopened = opened.map((rule) => {
     const isStated =
       isTyped && allowed.every((other) => !mayOverlap(rule, other) || isCovered(other, [rule]))
-    return (isStated ? named : implied)(`${doing} to ${show(rule)} is no longer denied`)
+    return (isStated ? namedEffect : impliedEffect)(
+      `${doing} to ${showRule(rule)} is no longer denied`,
+    )
   })
 
-  const removed = without(before.own[action]?.allow, own)
-  const ownDenials = without(before.own[action]?.deny, after.own[action]?.deny)
+  const removed = without(before.stored[action]?.allow, own)
+  const ownDenials = without(before.stored[action]?.deny, after.stored[action]?.deny)
   const idle = without(ownDenials, opened).filter((rule) => !isCovered(rule, deny))
-  const lost = removed.filter((rule) => !isCovered(rule, listAllowed(action, after.own)))
+  const lost = removed.filter((rule) => !isCovered(rule, listAllowed(action, after.stored)))
   return [
     ...added,
     ...reopened,
     ...compareQueues(wasAllowed, allowed),
-    ...dropped(`the subjects allowed for ${doing}`, lost.map(quoted)),
-    ...dropped(`the subjects denied for ${doing}`, idle.map(quoted)),
+    ...droppedEffects(`the subjects allowed for ${doing}`, lost.map(quoted)),
+    ...droppedEffects(`the subjects denied for ${doing}`, idle.map(quoted)),
   ]
 }
 
-/** An allowed subject with a queue group excludes other groups, even where a wider one matches. */
+/**
+ * Finds the subjects that are no longer restricted to queue groups. An allow rule with a queue
+ * group excludes other groups, even where a wider rule matches, so removing it can allow more. A
+ * wider rule that is new is left out here, because it is reported as newly allowed.
+ */
 function compareQueues(before: string[], after: string[]): Effect[] {
-  const queued = after.filter(hasQueue).map(subjectOf)
-  const plain = after.filter((rule) => !hasQueue(rule))
+  const subjectsWithQueue = after.filter(hasQueue).map(subjectOf)
+  const rulesWithoutQueue = after.filter((rule) => !hasQueue(rule))
   return [...new Set(before.filter(hasQueue).map(subjectOf))]
-    .filter((subject) => !isCovered(subject, queued))
-    .filter((subject) => plain.some((rule) => mayOverlap(rule, subject) && isCovered(rule, before)))
-    .map((subject) => implied(`subscribing to ${show(subject)} is now allowed in all queue groups`))
+    .filter((subject) => !isCovered(subject, subjectsWithQueue))
+    .filter((subject) =>
+      rulesWithoutQueue.some((rule) => mayOverlap(rule, subject) && isCovered(rule, before)),
+    )
+    .map((subject) =>
+      impliedEffect(`subscribing to ${showRule(subject)} is now allowed in all queue groups`),
+    )
 }
 
-function compareReplies({limits: before}: Applied, {limits: after, usesDefaults}: Applied) {
+function compareReplies({effective: before}: Applied, {effective: after, usesDefaults}: Applied) {
   if (!after.resp) return []
-  const isUnrestricted = listAllowed('pub', before).includes('>') && !before.pub?.deny?.length
-  const most = (value: unknown, usual: number) =>
-    Number(value) < 0 ? Infinity : Number(value) || usual
-  const isMore =
+  const couldPublishAnywhere = listAllowed('pub', before).includes('>') && !before.pub?.deny?.length
+  // A negative limit means unlimited, and 0 means the default.
+  const toLimit = (value: unknown, byDefault: number) =>
+    Number(value) < 0 ? Infinity : Number(value) || byDefault
+  const allowsMoreReplies =
     !before.resp ||
-    most(after.resp.max, 1) > most(before.resp.max, 1) ||
-    most(after.resp.ttl, REPLY_TTL) > most(before.resp.ttl, REPLY_TTL)
-  return isMore && !isUnrestricted
-    ? [(usesDefaults ? implied : named)('more replies to requests are allowed')]
+    toLimit(after.resp.max, 1) > toLimit(before.resp.max, 1) ||
+    toLimit(after.resp.ttl, DEFAULT_REPLY_TTL) > toLimit(before.resp.ttl, DEFAULT_REPLY_TTL)
+  return allowsMoreReplies && !couldPublishAnywhere
+    ? [(usesDefaults ? impliedEffect : namedEffect)('more replies to requests are allowed')]
     : []
 }
 
 const quoted = (rule: string) => quote(rule)
-const show = (rule: string) => (rule === '>' ? 'all subjects (">")' : quote(rule))
-const hasQueue = (rule: string) => split(rule).length > 1
-const subjectOf = (rule: string) => split(rule)[0]!
+const showRule = (rule: string) => (rule === '>' ? 'all subjects (">")' : quote(rule))
+const hasQueue = (rule: string) => splitRule(rule).length > 1
+const subjectOf = (rule: string) => splitRule(rule)[0]!
 
 /** The subject and the queue group. Functions may contain spaces too. */
-const split = (rule: string): string[] => (rule.includes('{{') ? [rule] : rule.split(/\s+/))
+const splitRule = (rule: string): string[] => (rule.includes('{{') ? [rule] : rule.split(/\s+/))
 
+/** Whether one of the other rules matches everything that this rule matches. */
 function isCovered(rule: string, others: string[]): boolean {
-  const [subject = '', queue] = split(rule)
+  const [subject = '', queue] = splitRule(rule)
   return others
-    .map(split)
+    .map(splitRule)
     .some(
       ([outer = '', group]) =>
         covers(outer, subject) &&

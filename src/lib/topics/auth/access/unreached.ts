@@ -9,7 +9,7 @@ import {
   type User,
 } from '../store/store.ts'
 import {applyToRole} from './applied.ts'
-import {type Effect, implied} from './effect.ts'
+import {type Effect, impliedEffect} from './effect.ts'
 import {comparePermissions} from './permissions.ts'
 import {compareUsers, isSigned} from './user.ts'
 
@@ -31,7 +31,7 @@ export function findUnreachedCredentials(before: User, after: User): Effect[] {
     shellLine`nats auth account edit ${account} --revoke ${user} ${operator}`,
     shellLine`nats auth user edit ${user} ${account} --credential FILE ${operator}`,
   ]
-  return [implied(lines.join('\n  '))]
+  return [impliedEffect(lines.join('\n  '))]
 }
 
 /** A single permission of a user or role replaces all of the account's defaults. */
@@ -50,7 +50,7 @@ export function findUnreachedUsers(before: Account, after: Account): Effect[] {
 
   const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ''
   return [
-    implied(
+    impliedEffect(
       `account ${after.name}: the default permissions do not apply to users and roles with their own permissions: ${names.slice(0, MAX_NAMES).join(', ')}${more}`,
     ),
   ]

@@ -2,7 +2,7 @@ import {shellLine} from '#core/base/text.ts'
 import {isCurrent} from '../jwt/jwt.ts'
 import {findUserRole, isRevoked, listUserSigners, type User} from '../store/store.ts'
 import {applyToRole, applyToUser} from './applied.ts'
-import {type Effect, implied} from './effect.ts'
+import {type Effect, impliedEffect} from './effect.ts'
 import {compareUserLimits, compareValidity} from './limits.ts'
 import {comparePermissions} from './permissions.ts'
 
@@ -14,15 +14,19 @@ export function compareUsers(before: User, after: User): Effect[] {
   const effects = [
     ...compareValidity(before.claims, after.claims),
     ...comparePermissions(old, current, after.claims.sub),
-    ...compareUserLimits(old.limits, current.limits),
+    ...compareUserLimits(old.effective, current.effective),
   ]
 
   if (isRevoked(before) && !isRevoked(after)) {
     const command = shellLine`nats auth account edit ${after.account.name} --revoke ${after.name}`
-    effects.push(implied(`it was revoked, but its new credentials are valid; to undo: ${command}`))
+    effects.push(
+      impliedEffect(`it was revoked, but its new credentials are valid; to undo: ${command}`),
+    )
   }
   if (!isSigned(before) && isSigned(after)) {
-    effects.push(implied('its signing key was no longer accepted; its new credentials are valid'))
+    effects.push(
+      impliedEffect('its signing key was no longer accepted; its new credentials are valid'),
+    )
   }
   return effects
 }
@@ -43,11 +47,15 @@ export function compareRemovedUser(user: User): Effect[] {
     // `user credential --expire` creates credentials that outlive their user.
     const which = hasExpired ? 'credentials with a later expiry' : 'its credentials'
     const revoke = shellLine`nats auth account edit ${account.name} --revoke ${claims.sub} --operator ${account.operator.name}`
-    effects.push(implied(`${which} still work; revoke them, then push the account:\n  ${revoke}`))
+    effects.push(
+      impliedEffect(`${which} still work; revoke them, then push the account:\n  ${revoke}`),
+    )
   }
   if (account.claims.nats.authorization?.auth_users?.includes(claims.sub)) {
     effects.push(
-      implied('the account still names it as a callout user; set another one with --callout-user'),
+      impliedEffect(
+        'the account still names it as a callout user; set another one with --callout-user',
+      ),
     )
   }
   return effects

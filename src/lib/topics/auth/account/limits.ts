@@ -21,7 +21,7 @@ const count = numberLimit(-1)
 const size = sizeLimit(-1)
 
 /** The field that each JetStream flag sets. */
-const JETSTREAM = {
+const JETSTREAM_FIELDS = {
   'js-disk': 'disk_storage',
   'js-memory': 'mem_storage',
   'js-streams': 'streams',
@@ -81,7 +81,12 @@ export const accountFlags = {
 }
 
 export const accountContradictions = [
-  {'no-jetstream': [...Object.keys(JETSTREAM), 'js-tier'] as (keyof typeof JETSTREAM)[]},
+  {
+    'no-jetstream': [
+      ...Object.keys(JETSTREAM_FIELDS),
+      'js-tier',
+    ] as (keyof typeof JETSTREAM_FIELDS)[],
+  },
 ]
 
 export const UNLIMITED: AccountLimits = {
@@ -111,16 +116,18 @@ export function applyAccountFlags(
   const {connections: conn, subscriptions: subs, payload, leafnodes: leaf, imports, exports} = flags
   const {bearer, description, expiry, tags, jetstream, 'js-cluster-traffic': traffic} = flags
   const {nats} = claims
-  const limits = {...nats.limits, ...given({subs, payload, imports, exports, conn, leaf})}
+  const limits = {...nats.limits, ...omitUndefined({subs, payload, imports, exports, conn, leaf})}
   if (bearer !== undefined) limits.disallow_bearer = !bearer
   const values = flags as Interfaces.OutputFlags<never>
-  const storage = given(
-    Object.fromEntries(Object.entries(JETSTREAM).map(([flag, field]) => [field, values[flag]])),
+  const storage = omitUndefined(
+    Object.fromEntries(
+      Object.entries(JETSTREAM_FIELDS).map(([flag, field]) => [field, values[flag]]),
+    ),
   )
 
   const isLimited = Object.keys(storage).length > 0
   if (jetstream === false) {
-    for (const field of [...Object.values(JETSTREAM), 'tiered_limits'] as const) {
+    for (const field of [...Object.values(JETSTREAM_FIELDS), 'tiered_limits'] as const) {
       delete limits[field]
     }
   } else if (flags['js-tier'] !== undefined) {
@@ -131,7 +138,7 @@ export function applyAccountFlags(
       'name one with --js-tier, or remove all with --no-jetstream first',
     )
   } else if ((jetstream || isLimited) && !limits.tiered_limits) {
-    Object.assign(limits, hasJetStream(limits) ? {} : enableJetStream(limits), storage)
+    Object.assign(limits, hasJetStream(limits) ? {} : initialJetStreamLimits(limits), storage)
   }
 
   nats.limits = limits
@@ -143,16 +150,22 @@ export function applyAccountFlags(
   else if (expiry !== undefined) claims.exp = Math.floor((Date.now() + expiry) / 1000)
 }
 
-/** The limits of an account without storage can already be set. Those that are 0 become unlimited. */
-function enableJetStream(limits: JetStreamLimits): JetStreamLimits {
-  const set = Object.values(JETSTREAM)
+/**
+ * The limits with which JetStream is turned on. An account without storage can already have other
+ * JetStream limits. Those are kept, and those that are 0 or missing become unlimited.
+ */
+function initialJetStreamLimits(limits: JetStreamLimits): JetStreamLimits {
+  const set = Object.values(JETSTREAM_FIELDS)
     .filter((field) => limits[field])
     .map((field) => [field, limits[field]])
   return {...JETSTREAM_UNLIMITED, ...Object.fromEntries(set)}
 }
 
-/** Servers reject an account that has both kinds of limits. */
-function setTier(limits: AccountLimits, tier: string, storage: JetStreamLimits): void {
+/**
+ * Changes a tier: the JetStream limits for streams with one number of replicas, such as `R3`.
+ * Servers reject an account that has JetStream limits both with and without tiers.
+ */
+function setTier(limits: AccountLimits, tier: string, changes: JetStreamLimits): void {
   if (limits.mem_storage || limits.disk_storage) {
     throw new UsageError(
       '--js-tier: the account already has JetStream limits without tiers',
@@ -160,9 +173,9 @@ function setTier(limits: AccountLimits, tier: string, storage: JetStreamLimits):
     )
   }
 
-  const before = limits.tiered_limits?.[tier] ?? enableJetStream(limits)
-  for (const field of Object.values(JETSTREAM)) delete limits[field]
-  limits.tiered_limits = {...limits.tiered_limits, [tier]: {...before, ...storage}}
+  const before = limits.tiered_limits?.[tier] ?? initialJetStreamLimits(limits)
+  for (const field of Object.values(JETSTREAM_FIELDS)) delete limits[field]
+  limits.tiered_limits = {...limits.tiered_limits, [tier]: {...before, ...changes}}
 }
 
 export function removeTier({limits = {}}: AccountClaims, replicas: number): void {
@@ -171,21 +184,24 @@ export function removeTier({limits = {}}: AccountClaims, replicas: number): void
   limits.tiered_limits = Object.keys(others).length > 0 ? others : undefined
 }
 
-const given = (values: {[field: string]: unknown}) =>
+const omitUndefined = (values: {[field: string]: unknown}) =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined))
 
 /**
- * Refuses imports and exports beyond the limits of the account, as servers do. An account that
- * already exceeds a limit can still be changed, but not exceed it further.
+ * Refuses too many imports or exports, and exports with wildcards if the account may not have them,
+ * as servers do. An account that already exceeds a limit can still be changed, but not exceed it
+ * further.
+ *
+ * @param nats the account after the change; the second argument is the account before it
  */
-export function checkNumbers(
+export function checkImportExportLimits(
   nats: AccountClaims,
-  {name, claims}: {name: string; claims: Claims<AccountClaims>},
+  {name, claims: before}: {name: string; claims: Claims<AccountClaims>},
 ): void {
   for (const kind of ['imports', 'exports'] as const) {
     const excess = ({limits = {}, [kind]: all = []}: AccountClaims) =>
       limits[kind] === -1 ? 0 : all.length - Number(limits[kind] ?? 0)
-    if (excess(nats) > Math.max(excess(claims.nats), 0)) {
+    if (excess(nats) > Math.max(excess(before.nats), 0)) {
       throw new UsageError(
         `account ${name} would have ${formatNumber(nats[kind]!.length)} ${kind}, but its limit is ${formatNumber(nats.limits?.[kind] ?? 0)}`,
         `remove some, or set a higher limit: ${shellLine`nats auth account edit ${name} --${kind} N`}`,
@@ -194,13 +210,13 @@ export function checkNumbers(
   }
 
   const {limits = {}, exports = []} = nats
-  const before = (claims.nats.exports ?? []).map(({subject}) => subject)
-  const wild = exports.find(
-    ({subject}) => /(^|\.)[*>](\.|$)/.test(subject) && !before.includes(subject),
+  const oldSubjects = (before.nats.exports ?? []).map(({subject}) => subject)
+  const newWildcard = exports.find(
+    ({subject}) => /(^|\.)[*>](\.|$)/.test(subject) && !oldSubjects.includes(subject),
   )
-  if (wild && limits.exports !== -1 && !limits.wildcards) {
+  if (newWildcard && limits.exports !== -1 && !limits.wildcards) {
     throw new UsageError(
-      `account ${name} may not export subjects with wildcards, such as ${quote(wild.subject)}`,
+      `account ${name} may not export subjects with wildcards, such as ${quote(newWildcard.subject)}`,
     )
   }
 }
@@ -230,7 +246,7 @@ export function describeTighterLimits(before: AccountLimits = {}, after: Account
     Object.entries(before.tiered_limits ?? {all: before}).some(
       ([tier, old]) => toLimit((after.tiered_limits?.[tier] ?? after)[field]) < toLimit(old[field]),
     )
-  const flags = CHECKED_AT_START.filter((flag) => isTighter(JETSTREAM[flag]))
+  const flags = CHECKED_AT_START.filter((flag) => isTighter(JETSTREAM_FIELDS[flag]))
   if (flags.length === 0) return undefined
   return `after the next restart of a server, existing streams and consumers that violate --${flags.join(' or --')} are "not found"; edit them before you push`
 }
@@ -274,21 +290,21 @@ export function limitSections({limits = {}, cluster_traffic}: AccountClaims): Se
 function jetStreamRows(limits: JetStreamLimits): Row[] {
   const {max_ack_pending, disk_max_stream_bytes, mem_max_stream_bytes} = limits
   // For these limits, 0 means unlimited.
-  const orNone = (value?: Integer, show?: typeof bytes) => shownLimit(value || -1, show)
+  const orUnlimited = (value?: Integer, show?: typeof bytes) => shownLimit(value || -1, show)
   return [
-    ['Max Ack Pending', orNone(max_ack_pending)],
-    ['Maximum Streams', orNone(limits.streams)],
-    ['Max Consumers Per Stream', orNone(limits.consumer)],
+    ['Max Ack Pending', orUnlimited(max_ack_pending)],
+    ['Maximum Streams', orUnlimited(limits.streams)],
+    ['Max Consumers Per Stream', orUnlimited(limits.consumer)],
     ['Max Stream Size Required', limits.max_bytes_required ?? false],
     ['Max File Storage', shownLimit(limits.disk_storage, bytes)],
     [
       'Max File Storage Stream Size',
-      disk_max_stream_bytes ? orNone(disk_max_stream_bytes, bytes) : undefined,
+      disk_max_stream_bytes ? orUnlimited(disk_max_stream_bytes, bytes) : undefined,
     ],
     ['Max Memory Storage', shownLimit(limits.mem_storage, bytes)],
     [
       'Max Memory Storage Stream Size',
-      mem_max_stream_bytes ? orNone(mem_max_stream_bytes, bytes) : undefined,
+      mem_max_stream_bytes ? orUnlimited(mem_max_stream_bytes, bytes) : undefined,
     ],
   ]
 }

@@ -99,6 +99,7 @@ function parseHours(text: string): {start: string; end: string} {
 
 export const NO_LIMITS: UserLimits = {subs: -1, data: -1, payload: -1}
 
+/** Whether a flag for a permission or limit is given. */
 export const isLimiting = (flags: UserFlags): boolean =>
   Object.keys(userFlags).some((name) => flags[name as keyof UserFlags] !== undefined)
 
@@ -117,7 +118,7 @@ export function applyUserFlags(limits: UserLimits, flags: UserFlags, isRole = fa
   if (connection) limits.allowed_connection_types = connection.map((name) => CONNECTIONS[name]!)
   if (address) limits.src = address.map(checkNetwork)
   if (hours) limits.times = hours
-  if (locale !== undefined) limits.times_location = timeZone(locale)
+  if (locale !== undefined) limits.times_location = normalizeTimeZone(locale)
 }
 
 export function applyPermissionFlags(
@@ -139,6 +140,7 @@ export function applyPermissionFlags(
   }
 }
 
+/** Replaces the lists that are given. `prefix` is `--pub` or `--sub`, for errors. */
 function changeRules(before: Rules = {}, given: Rules, prefix: string, isRole: boolean): Rules {
   const after = {...before}
   for (const kind of ['allow', 'deny'] as const) {
@@ -192,6 +194,7 @@ function checkPermission(subject: string, flag: string, isRole: boolean): boolea
 const FUNCTION = /^(?:(?:account-)?(?:name|subject)\(\)|(?:account-)?tag\([^()\s]+\))$/
 const hasTemplate = (subject: string): boolean => subject.includes('{{')
 
+/** Replaces each function with a plain token, and throws for an invalid one. */
 function withoutTemplates(subject: string, flag: string): string {
   const fail = (text: string) =>
     new UsageError(
@@ -232,12 +235,13 @@ export function checkRoleTags(
 
 function checkNetwork(text: string): string {
   const [address = '', bits = '', ...more] = text.split('/')
-  const longest = {0: -1, 4: 32, 6: 128}[isIP(address)]!
+  // `isIP` returns 0 for an invalid address, which then has no valid prefix length.
+  const maxBits = {0: -1, 4: 32, 6: 128}[isIP(address)]!
   if (
     more.length === 0 &&
     !address.includes('%') &&
     /^\d{1,3}$/.test(bits) &&
-    Number(bits) <= longest
+    Number(bits) <= maxBits
   ) {
     return text
   }
@@ -252,10 +256,10 @@ function checkNetwork(text: string): string {
  * Corrects the case of a time zone, because servers are case-sensitive. They do not support offsets
  * such as +01:00.
  */
-function timeZone(name: string): string {
+function normalizeTimeZone(name: string): string {
   try {
-    const known = new Intl.DateTimeFormat('en', {timeZone: name}).resolvedOptions().timeZone
-    if (known.toLowerCase() === name.toLowerCase()) return known
+    const canonical = new Intl.DateTimeFormat('en', {timeZone: name}).resolvedOptions().timeZone
+    if (canonical.toLowerCase() === name.toLowerCase()) return canonical
     // An alias of another time zone: Intl does not return its correct case.
     if (/^[A-Z]/.test(name)) return name
   } catch {}

@@ -5,31 +5,38 @@ const PING_INTERVAL_MS = 250
 
 /**
  * Finds the requests that expired on their way to the service, because it was busy, suspended or
- * cut off. The time in a request is not enough: if the clock of the server were a few seconds behind
- * ours, nobody could log in. So the connection has to confirm that the request can be so old.
+ * cut off. The time in a request is not enough: if the clock of the server were a few seconds
+ * behind ours, nobody could log in. So the connection has to confirm that the request can be so
+ * old. The server sends in order: a request that arrives after a PONG is newer than its PING.
  */
 export class Backlog {
-  /** What arrives after a PONG left the server after its PING was sent, which is this time. */
-  private emptyAt: number | undefined
+  /**
+   * When the last PING that got its PONG was sent, as a value of `performance.now()`. It is
+   * undefined after a PING has failed, and no request then counts as expired.
+   */
+  private lastAnsweredPingAt: number | undefined
 
   follow(connection: NatsConnection): void {
     const ping = () => {
       const sent = performance.now()
       connection.flush().then(
-        () => (this.emptyAt = sent),
+        () => (this.lastAnsweredPingAt = sent),
         // The next connection begins without a backlog.
-        () => (this.emptyAt = undefined),
+        () => (this.lastAnsweredPingAt = undefined),
       )
     }
 
-    this.emptyAt = performance.now()
+    this.lastAnsweredPingAt = performance.now()
     const timer = setInterval(ping, PING_INTERVAL_MS).unref()
     void connection.closed().then(() => clearInterval(timer))
   }
 
   /** To be called as soon as the request arrives. */
   hasExpired({expires, lifetime}: OpenedRequest): boolean {
-    const maxAge = this.emptyAt === undefined ? 0 : (performance.now() - this.emptyAt) / 1000
+    const maxAge =
+      this.lastAnsweredPingAt === undefined
+        ? 0
+        : (performance.now() - this.lastAnsweredPingAt) / 1000
     return maxAge > lifetime && Math.floor(Date.now() / 1000) > expires
   }
 }

@@ -12,7 +12,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
 import {findUnreachedUsers} from '../access/unreached.ts'
-import {checkNumbers, hasJetStream, UNLIMITED} from '../account/limits.ts'
+import {checkImportExportLimits, hasJetStream, UNLIMITED} from '../account/limits.ts'
 import {withTags} from '../flags.ts'
 import type {AccountClaims, Claims, OperatorClaims, Type} from '../jwt/claims.ts'
 import {readJwt, signJwt} from '../jwt/jwt.ts'
@@ -40,10 +40,10 @@ import {refuseCopies, warnAboutNewOperator} from '../store/two-stores.ts'
 export const SYSTEM_ACCOUNT = 'SYSTEM'
 
 /**
- * Changes an operator's part of the store under a lock. `work` must be synchronous, and read the files that it changes,
- * because another process may have changed them before.
+ * Changes an operator's part of the store under a lock. `work` must be synchronous, and read the
+ * files that it changes, because another process may have changed them before.
  */
-export async function changing<T>(operator: string, work: () => T): Promise<T> {
+export async function withStoreLock<T>(operator: string, work: () => T): Promise<T> {
   refuseCopies(operator)
   try {
     return await withLock(join(nscFolder(), 'store.lock'), work)
@@ -71,7 +71,7 @@ export function refuseTaken(file: string, type: Type, name: string): void {
  *   again
  * @param options.keys new keys to save; `change` can add some
  */
-export function resigned<C>(
+export function changeAndSign<C>(
   saved: Entity<C>,
   change: (claims: Claims<C>) => void,
   sign: (claims: Claims<C>) => string,
@@ -110,7 +110,7 @@ export async function addOperator(
   }
 
   const file = operatorFile(name)
-  return changing(name, () => {
+  return withStoreLock(name, () => {
     refuseTaken(file, 'operator', name)
     for (const key of keys) saveKey(key)
     for (const account of accounts) {
@@ -186,9 +186,9 @@ export async function changeOperator(
   change: (nats: Operator['claims']['nats']) => void,
   keys: KeyPair[] = [],
 ): Promise<Operator> {
-  return changing(operator.name, () => {
+  return withStoreLock(operator.name, () => {
     const saved = readOperator(operator.name) ?? operator
-    return resigned(
+    return changeAndSign(
       saved,
       (claims) => change(claims.nats),
       (claims) => signJwt(claims, signerAmong([saved.claims.sub], `operator ${saved.name}`)),
@@ -219,7 +219,7 @@ export async function createAccount(
 
   const file = accountFile(operator, name)
   const key = newKey('account')
-  return changing(operator.name, () => {
+  return withStoreLock(operator.name, () => {
     refuseTaken(file, 'account', name)
     const signing = signerAmong(
       signer === undefined ? signers : [signer],
@@ -249,14 +249,14 @@ export async function changeAccount(
   cleared?: string,
 ): Promise<Account> {
   const {operator} = account
-  return changing(operator.name, () => {
+  return withStoreLock(operator.name, () => {
     const saved = readAccount(operator, account.name) ?? account
-    const changed = resigned(
+    const changed = changeAndSign(
       saved,
       (claims) => {
         change(claims)
         keys.push(...addRequiredKey(operator, claims.nats))
-        checkNumbers(claims.nats, saved)
+        checkImportExportLimits(claims.nats, saved)
         const getsJetStream =
           hasJetStream(claims.nats.limits) && !hasJetStream(saved.claims.nats.limits)
         if (getsJetStream && isSystem(saved)) {
@@ -286,7 +286,7 @@ export async function changeAccount(
  */
 export async function reissueAccount(account: Account, earliest: number): Promise<Account> {
   const {operator, name} = account
-  return changing(operator.name, () => {
+  return withStoreLock(operator.name, () => {
     if (readAccount(operator, name)?.jwt !== account.jwt) {
       throw new CliError(`account ${name} was changed in the store meanwhile`)
     }

@@ -74,6 +74,7 @@ export function withExport(exports: Export[] = [], added: Export): Export[] {
 export const localSubject = (item: Import | Export): string =>
   'account' in item ? item.local_subject || item.subject : item.subject
 
+/** An export or import, by the field of the account that lists it. */
 type Shared = {exports: Export; imports: Import}
 
 export const sharedArgs = {

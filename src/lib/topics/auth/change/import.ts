@@ -17,7 +17,7 @@ import {
   saveKey,
   userFile,
 } from '../store/store.ts'
-import {changing} from './change.ts'
+import {withStoreLock} from './change.ts'
 
 /** Where a JWT from outside goes in the store, and what it replaces there. */
 export type PlannedImport = {
@@ -105,7 +105,7 @@ export const saveImport = (
   {operator, file, jwt}: PlannedImport,
   keys: KeyPair[] = [],
 ): Promise<void> =>
-  changing(operator, () => {
+  withStoreLock(operator, () => {
     for (const key of keys) saveKey(key)
     writePrivateFile(file, jwt)
   })

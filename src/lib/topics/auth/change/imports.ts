@@ -10,6 +10,13 @@ import {kindOfKey} from '../jwt/nkeys.ts'
 import {type Account, findPlainSigner, ignoreBroken, listAccounts} from '../store/store.ts'
 import {kindName, localSubject} from './exports.ts'
 
+/*
+ * An import gives an account, the importer, a stream or service that another account, the source,
+ * exports. `Import.account` is the public key of the source. An export can restrict its importers
+ * in two ways. It can require an activation token, which is a JWT that the source signs for one
+ * importer. Or it can have a token position: the place in the subject for the importer's key.
+ */
+
 export const importFlags = {
   local: textOrNoneFlag('SUBJECT', 'Subject in the importing account (default: the same)'),
   share: Flags.boolean({
@@ -64,37 +71,45 @@ export function findSourceAccount(
  * Adapts an import to the export of the other account, if that is stored: inserts the public key of
  * the importing account, and creates a required activation token.
  *
- * @param token the given activation token
+ * @param activationToken one that the user has given, which is checked and used instead
  */
 export function completeImport(
   account: Account,
   wanted: Import,
   source?: Account,
-  token?: string,
+  activationToken?: string,
 ): Import {
   const imported = {...wanted}
-  const own = account.claims.sub
-  const subject = insertHashes(wanted.subject, own, wanted.account)
-  const exported = source && findExport(source, {...wanted, subject}, own)
-  // Servers do not replace the functions in an activation token.
-  if (exported?.token_req) imported.subject = subject
+  const importerKey = account.claims.sub
+  const expandedSubject = insertHashes(wanted.subject, importerKey, wanted.account)
+  const exported =
+    source && findMatchingExport(source, {...wanted, subject: expandedSubject}, importerKey)
+  // Servers do not replace functions such as `{{account-hash()}}` in an activation token.
+  if (exported?.token_req) imported.subject = expandedSubject
 
   if (exported?.account_token_position) {
-    const tokens = imported.subject.split('.')
-    tokens[exported.account_token_position - 1] = own
-    imported.subject = tokens.join('.')
+    const subjectTokens = imported.subject.split('.')
+    subjectTokens[exported.account_token_position - 1] = importerKey
+    imported.subject = subjectTokens.join('.')
   }
 
-  if (token !== undefined) imported.token = checkActivation(token, imported, own)
-  else if (source && exported?.token_req) imported.token = signActivation(source, imported, own)
+  if (activationToken !== undefined) {
+    imported.token = checkActivation(activationToken, imported, importerKey)
+  } else if (source && exported?.token_req) {
+    imported.token = signActivation(source, imported, importerKey)
+  }
 
   checkCycle(account, imported)
   return imported
 }
 
-function findExport(source: Account, {account, subject, type}: Import, own: string): Export {
+function findMatchingExport(
+  source: Account,
+  {account: sourceKey, subject, type}: Import,
+  importerKey: string,
+): Export {
   const all = source.claims.nats.exports ?? []
-  const matching = all.filter((one) => covers(insertHashes(one.subject, account), subject))
+  const matching = all.filter((one) => covers(insertHashes(one.subject, sourceKey), subject))
   const found = matching.find((exported) => exported.type === type)
   if (!found) {
     const otherType =
@@ -110,10 +125,10 @@ function findExport(source: Account, {account, subject, type}: Import, own: stri
 
   const place = found.account_token_position
   const token = place ? subject.split('.')[place - 1] : undefined
-  if (place && token !== '*' && token !== own) {
+  if (place && token !== '*' && token !== importerKey) {
     throw new UsageError(
       `token ${place} of ${quote(subject)} must be the public key of the importing account`,
-      `set that token to * or ${own}`,
+      `set that token to * or ${importerKey}`,
     )
   }
 
@@ -124,14 +139,20 @@ function findExport(source: Account, {account, subject, type}: Import, own: stri
 export function signActivation(
   source: Account,
   {name, subject, type}: Import | Export,
-  own: string,
+  importerKey: string,
   exp?: number,
 ): string {
   const {sub} = source.claims
   const signer = findPlainSigner(source)
   const issuer = signer.getPublicKey() === sub ? {} : {issuer_account: sub}
   return signJwt<ActivationClaims>(
-    {name, iss: '', sub: own, exp, nats: {type: 'activation', subject, kind: type, ...issuer}},
+    {
+      name,
+      iss: '',
+      sub: importerKey,
+      exp,
+      nats: {type: 'activation', subject, kind: type, ...issuer},
+    },
     signer,
   )
 }
@@ -147,9 +168,9 @@ export function readActivation(text: string): {allowed: Import; importer: string
   return {allowed: {name: name || subject, subject, account, type}, importer: sub}
 }
 
-function checkActivation(text: string, imported: Import, own: string): string {
+function checkActivation(text: string, imported: Import, importerKey: string): string {
   const {jwt, claims} = readJwt<ActivationClaims>(text, '--activation', 'activation')
-  const problem = findActivationProblem(claims, imported, own)
+  const problem = findActivationProblem(claims, imported, importerKey)
   if (problem) throw new UsageError(`--activation: the token ${problem}`)
   return jwt
 }
@@ -157,9 +178,9 @@ function checkActivation(text: string, imported: Import, own: string): string {
 function findActivationProblem(
   {iss, sub, exp, nats}: Claims<ActivationClaims>,
   {account, subject, type}: Import,
-  own: string,
+  importerKey: string,
 ): string | undefined {
-  if (sub !== own) return 'is for another account'
+  if (sub !== importerKey) return 'is for another account'
   if ((nats.issuer_account ?? iss) !== account) return 'was not issued by the account of --source'
   if (nats.kind !== type) return `is for a ${nats.kind}`
   if (!covers(nats.subject, subject)) return `is for ${quote(nats.subject)}`
@@ -173,12 +194,12 @@ function findActivationProblem(
  */
 export function checkCycle(account: Account, imported: Import): void {
   const accounts = new Map(listAccounts(account.operator).map((one) => [one.claims.sub, one]))
-  const seen = new Set<string>()
+  const visited = new Set<string>()
   const follow = ({account: key, subject, type}: Import, path: string[]): void => {
     const source = accounts.get(key)
-    if (!source || seen.has(`${key} ${subject}`)) return
+    if (!source || visited.has(`${key} ${subject}`)) return
 
-    seen.add(`${key} ${subject}`)
+    visited.add(`${key} ${subject}`)
     const names = [...path, source.name]
     if (key === account.claims.sub && overlap(subject, localPattern(imported))) {
       throw new UsageError(`the import would create a cycle: ${names.join(' from ')}`)
@@ -207,11 +228,14 @@ export function checkRenaming(subject: string, local: string): void {
 
   const wildcards = subject.split('.').filter((token) => token === '*')
   let stars = 0
-  const used = local.split('.').flatMap((token) => {
+  const usedPositions = local.split('.').flatMap((token) => {
     if (token === '*') return ++stars
     return /^\$[+-]?\d+$/.test(token) ? Number(token.slice(1)) : []
   })
-  if (used.length !== wildcards.length || wildcards.some((_, i) => !used.includes(i + 1))) {
+  if (
+    usedPositions.length !== wildcards.length ||
+    wildcards.some((_, i) => !usedPositions.includes(i + 1))
+  ) {
     throw new UsageError(
       `--local ${quote(local)} must use each * of ${quote(subject)} once`,
       'write * for each wildcard, or $1, $2 … to change their order',
@@ -241,7 +265,12 @@ export function withImport(imports: Import[] = [], added: Import): Import[] {
   return [...imports, added]
 }
 
-/** Checks the subjects of an import. Names may repeat: nsc gives each import that of its subject. */
+/**
+ * Checks the subjects of an import, also against the other imports of its type and source. Servers
+ * refuse services whose local subjects overlap, and a stream subject that is imported twice. Two
+ * streams may share a local subject, unless their subjects in the source overlap too. Names may
+ * repeat: nsc names each import after its subject.
+ */
 export function checkImport(others: Import[] = [], imported: Import): void {
   checkSubject(imported.subject, 'SUBJECT', {wildcards: true})
   checkRenaming(imported.subject, localSubject(imported))
@@ -251,10 +280,10 @@ export function checkImport(others: Import[] = [], imported: Import): void {
       : other.subject === imported.subject ||
         (overlapsLocally(other, imported) && overlap(other.subject, imported.subject))
 
-  const alike = others.filter(
+  const sameTypeAndSource = others.filter(
     ({type, account}) => type === imported.type && account === imported.account,
   )
-  refuseImported(alike.find(conflicts))
+  refuseImported(sameTypeAndSource.find(conflicts))
 }
 
 function refuseImported(other: Import | undefined): void {

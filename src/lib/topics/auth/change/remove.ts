@@ -10,14 +10,14 @@ import {
   type Operator,
   type User,
 } from '../store/store.ts'
-import {changing} from './change.ts'
+import {withStoreLock} from './change.ts'
 
 /**
  * Removes the folder of an account or operator. Seeds stay, and so does a credentials file that has
  * the only copy of one.
  */
 export const removeFolder = (owner: Operator | Account, users: User[]): Promise<void> =>
-  changing('operator' in owner ? owner.operator.name : owner.name, () => {
+  withStoreLock('operator' in owner ? owner.operator.name : owner.name, () => {
     // Without its JWT, other processes no longer see the rest.
     rmSync(owner.file, {force: true})
     rmSync(dirname(owner.file), {recursive: true, force: true})

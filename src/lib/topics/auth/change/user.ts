@@ -32,7 +32,7 @@ import {
   type User,
   userFile,
 } from '../store/store.ts'
-import {changing, refuseTaken, resigned} from './change.ts'
+import {changeAndSign, refuseTaken, withStoreLock} from './change.ts'
 
 export const warnAboutBearer = ({name}: Account, reporter: Reporter): void =>
   reporter.warn(
@@ -48,7 +48,7 @@ export async function createUser(
 ) {
   checkName(name, 'user')
   const key = newKey('user')
-  return changing(known.operator.name, () => {
+  return withStoreLock(known.operator.name, () => {
     const account = readAccount(known.operator, known.name) ?? known
     const file = userFile(account, name)
     refuseTaken(file, 'user', name)
@@ -101,10 +101,10 @@ export async function changeUser(
   change: (nats: User['claims']['nats']) => void,
   {isCleared = false} = {},
 ): Promise<User> {
-  return changing(user.account.operator.name, () => {
+  return withStoreLock(user.account.operator.name, () => {
     const account = readAccount(user.account.operator, user.account.name) ?? user.account
     const saved = {...(readUser(account, user.name) ?? user), account}
-    const changed = resigned(
+    const changed = changeAndSign(
       saved,
       (claims) => change(claims.nats),
       (claims) => signUser(claims, account, userSigner(saved)),
@@ -151,7 +151,7 @@ export const userJwtUntil = (user: User, exp: number) =>
 
 /** Removes a user. Its key is kept, to identify the user later. */
 export const removeUser = (user: Pick<User, 'name' | 'file' | 'account'>): Promise<void> =>
-  changing(user.account.operator.name, () => {
+  withStoreLock(user.account.operator.name, () => {
     rmSync(user.file, {force: true})
     rmSync(credsFile(user.account.operator.name, user.account.name, user.name), {force: true})
   })

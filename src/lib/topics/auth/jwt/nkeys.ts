@@ -91,8 +91,9 @@ function checksum(bytes: Uint8Array): number {
 
 /** Creates a key from 32 given bytes, which the NATS library cannot do. */
 export function createKeyFromBytes(kind: KeyKind, random: Uint8Array): KeyPair {
-  const role = KEY_KINDS[kind]
-  const head = [Prefix.Seed | (role >> 5), (role & 31) << 3]
+  const prefix = KEY_KINDS[kind]
+  // A seed has five bits each for `S` and for the letter of its type, and ends with a checksum.
+  const head = [Prefix.Seed | (prefix >> 5), (prefix & 31) << 3]
   const bytes = Buffer.from([...head, ...random, 0, 0])
   bytes.writeUInt16LE(checksum(bytes.subarray(0, -2)), bytes.length - 2)
   return fromSeed(Buffer.from(base32(bytes)))
@@ -109,6 +110,7 @@ export const newKey = (kind: KeyKind): KeyPair => createKeyFromBytes(kind, rando
 
 /** Four letters take a minute or two, each further letter 32 times as long. */
 const MAX_VANITY_LENGTH = 4
+/** How many keys are tried before the event loop runs, so that Ctrl+C is noticed. */
 const KEYS_PER_TURN = 500
 
 /**

@@ -13,21 +13,23 @@ import {listSigningKeys} from '../store/select.ts'
 import type {Account} from '../store/store.ts'
 import {getIssueTime, type ResolvedAccount, type StoredVersion, type Update} from './resolver.ts'
 
-// What servers do not say about a push. Before 2.15.4 they store any version, signed by any key.
+// Compares an account in the store with its version on the servers, to say what a push does.
+// Servers do not say that themselves: before 2.15.4 they store any version, signed by any key.
 
-export const isNewer = (before: StoredVersion, account: Account): boolean =>
-  getIssueTime(before) > getIssueTime(account)
+/** Whether the version on the servers was issued later than the account in the store. */
+export const isNewer = (onServers: StoredVersion, account: Account): boolean =>
+  getIssueTime(onServers) > getIssueTime(account)
 
 /** The lines that say how an account differs from the servers' version. */
-export function comparePushed(account: Account, before: StoredVersion): string[] {
-  if (before === 'memory') return ['not compared, because no server stores accounts']
-  if (!before) return ['new']
+export function comparePushed(account: Account, onServers: StoredVersion): string[] {
+  if (onServers === 'memory') return ['not compared, because no server stores accounts']
+  if (!onServers) return ['new']
 
-  const lines = describeDifferences(before.claims, account.claims)
+  const lines = describeDifferences(onServers.claims, account.claims)
   const warning = toWarning(
-    `the servers have a newer version, issued at ${shownTime(before.claims.iat)}`,
+    `the servers have a newer version, issued at ${shownTime(onServers.claims.iat)}`,
   )
-  return lines.length > 0 && isNewer(before, account) ? [warning.text, ...lines] : lines
+  return lines.length > 0 && isNewer(onServers, account) ? [warning.text, ...lines] : lines
 }
 
 /**
@@ -35,15 +37,17 @@ export function comparePushed(account: Account, before: StoredVersion): string[]
  * store's version was edited from that one, because each edit has shown its effects. Otherwise
  * the author of the differences is unknown: the user may have made them with nsc or git.
  */
-export function describeTakenBack(account: Account, pushed: ResolvedAccount): string[] {
-  const isOwn = descendsFrom(account, pushed.jwt)
-  if (isOwn || describeDifferences(pushed.claims, account.claims).length === 0) return []
+export function describeTakenBack(account: Account, onServers: ResolvedAccount): string[] {
+  const isEditedFromIt = descendsFrom(account, onServers.jwt)
+  if (isEditedFromIt || describeDifferences(onServers.claims, account.claims).length === 0) {
+    return []
+  }
 
-  const before = {...account, ...pushed}
+  const before = {...account, ...onServers}
   const pull = shellLine`nats auth account pull ${account.name} --save`
   return [
     `the push replaces a different version of account ${account.name} on the servers; if that has changes to keep, start from it: ${pull}`,
-    ...listGains(account, pushed),
+    ...listGains(account, onServers),
     ...listRemoved(before, account).map(
       (what) => `account ${account.name}: the push removes ${what}`,
     ),
@@ -51,19 +55,20 @@ export function describeTakenBack(account: Account, pushed: ResolvedAccount): st
 }
 
 /**
- * How to ask about those warnings. A push of a version from nsc or git that grants no access is
- * what deployment scripts do, so its question must not wait.
+ * How to ask about those warnings. An `optional` question waits for an answer in a terminal, and a
+ * `timed` one continues if nobody presses a key. It is `timed` for a version that came from nsc or
+ * git and grants no access, because deployment scripts push those.
  */
-export const choosePushQuestion = (account: Account, pushed: ResolvedAccount): QuestionKind =>
-  isEditedHere(account) || listGains(account, pushed).length > 0 ? 'optional' : 'timed'
+export const choosePushQuestion = (account: Account, onServers: ResolvedAccount): QuestionKind =>
+  isEditedHere(account) || listGains(account, onServers).length > 0 ? 'optional' : 'timed'
 
-const listGains = (account: Account, pushed: ResolvedAccount): string[] =>
-  describeGains(compareAccess({before: {...account, ...pushed}, after: account}))
+const listGains = (account: Account, onServers: ResolvedAccount): string[] =>
+  describeGains(compareAccess({before: {...account, ...onServers}, after: account}))
 
 function listRemoved(before: Account, after: Account): string[] {
-  const kept = listSigningKeys(after).map(({key}) => key)
-  const keys = listSigningKeys(before)
-    .filter(({key}) => !kept.includes(key))
+  const remainingKeys = listSigningKeys(after).map(({key}) => key)
+  const removedKeys = listSigningKeys(before)
+    .filter(({key}) => !remainingKeys.includes(key))
     .map(({key, role}) => (role ? `the role ${role}` : `the signing key ${key}`))
   const listSubjects = ({claims: {nats}}: Account) => [
     ...(nats.exports ?? []).map(({subject}) => `the export of ${subject}`),
@@ -71,7 +76,7 @@ function listRemoved(before: Account, after: Account): string[] {
     ...Object.keys(nats.mappings ?? {}).map((subject) => `the mapping of ${subject}`),
   ]
   return [
-    ...keys.map((key) => `${key}, whose users can then no longer log in`),
+    ...removedKeys.map((key) => `${key}, whose users can then no longer log in`),
     ...without(listSubjects(before), listSubjects(after)),
   ]
 }
@@ -79,7 +84,7 @@ function listRemoved(before: Account, after: Account): string[] {
 /** The keys that may sign accounts, by the name of each server that reports its operators. */
 export type TrustedKeys = Map<string, string[]>
 
-/** @returns undefined if the user may push, but not ask for this */
+/** @returns undefined if the user lacks the permission to request VARZ */
 export async function findTrustedKeys(servers: Servers): Promise<TrustedKeys | undefined> {
   const outcome = await collectAnswers(servers, {kind: 'VARZ'}).catch((error) => {
     if (!isDenied(error)) throw error
@@ -102,8 +107,8 @@ export const listDistrusting = ({claims}: Account, trusted: TrustedKeys = new Ma
   [...trusted].filter(([, keys]) => !keys.includes(claims.iss)).map(([server]) => server)
 
 /**
- * A server that does not know the signer refuses the JWT. Before 2.15.4 it reports success, but
- * ignores the JWT.
+ * Turns the update of a server that does not trust the account's signer into a failure that says
+ * what to do. Such a server refuses the JWT. Before 2.15.4 it reports success, but ignores the JWT.
  */
 export function checkSigner(update: Update, account: Account, trusted?: TrustedKeys): Update {
   const isIgnored = update.ok && listDistrusting(account, trusted).includes(update.server)

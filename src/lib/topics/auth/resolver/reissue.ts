@@ -1,5 +1,7 @@
 // Servers 2.15.4 and later refuse a JWT that is older than the stored one, or than the deletion of
-// its account.
+// its account. The push then reissues the account, which means signing it again with a later time,
+// and sends it a second time. If it must not or cannot do that, or if the servers refuse again, the
+// functions here replace the messages of the refusals with an explanation.
 
 import {describeError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -16,14 +18,18 @@ import {
   type Update,
 } from './resolver.ts'
 
-const isOutdated = ({message}: Update): boolean => message.includes('must be re-issued')
+/** Also true if the JWT is older than a deletion. */
+const isRefusedAsOutdated = ({message}: Update): boolean => message.includes('must be re-issued')
 
-const isDeleted = (update: Update): boolean =>
-  isOutdated(update) && update.message.includes('deleted')
+const isRefusedAsDeleted = (update: Update): boolean =>
+  isRefusedAsOutdated(update) && update.message.includes('deleted')
 
-/** Nobody wants a deleted account back whose name they have not given. */
-export const needsReissue = (updates: Update[], isNamed: boolean): boolean =>
-  updates.some(isOutdated) && (isNamed || !updates.some(isDeleted))
+/**
+ * Whether to reissue an account after these responses. A deleted account is brought back only if
+ * the command line names it, and not with --all.
+ */
+export const needsReissue = (updates: Update[], isGivenByName: boolean): boolean =>
+  updates.some(isRefusedAsOutdated) && (isGivenByName || !updates.some(isRefusedAsDeleted))
 
 /** Whether a revoked user or activation token would be valid again. */
 export function undoesRevocation({claims: {nats}}: Account, before: StoredVersion): boolean {
@@ -37,20 +43,23 @@ export function undoesRevocation({claims: {nats}}: Account, before: StoredVersio
   return tokens.length > 0 || listUndone(revocations, nats.revocations).length > 0
 }
 
-/** Replaces the refusals of an account that --all does not sign again. */
+/**
+ * Explains the refusals of an account whose push would undo a revocation. The new message no longer
+ * counts as a refusal of an outdated JWT, so `needsReissue` is false for the result.
+ */
 export function withKeptRevocation(updates: Update[], {name}: Account): Update[] {
   const pull = shellLine`nats auth account pull ${name} --save`
   const push = shellLine`nats auth account push ${name} --force`
   const message = `it has a newer version with a revocation that this store lacks; get that version with \`${pull}\`, or undo the revocation with \`${push}\``
-  return updates.map((update) => (isOutdated(update) ? {...update, message} : update))
+  return updates.map((update) => (isRefusedAsOutdated(update) ? {...update, message} : update))
 }
 
-/** What to do about refusals that a new signature would end. */
+/** The hint for refusals that a new signature would resolve, if there are any. */
 export function suggestReissue(updates: Update[]): string | undefined {
-  if (updates.some(isDeleted)) {
+  if (updates.some(isRefusedAsDeleted)) {
     return 'to bring back a deleted account, push it by its name with --force, which signs it again'
   }
-  return updates.some(isOutdated)
+  return updates.some(isRefusedAsOutdated)
     ? 'a server has a newer version; to replace it, add --force, which signs the account again'
     : undefined
 }
@@ -59,12 +68,19 @@ export function suggestReissue(updates: Update[]): string | undefined {
 export function withSigningError(updates: Update[], error: unknown): Update[] {
   const {message, hint = 'push it again'} = describeError(error)
   const reason = `it needs a JWT with a later time, but ${message}; ${hint}`
-  return updates.map((update) => (isOutdated(update) ? {...update, message: reason} : update))
+  return updates.map((update) =>
+    isRefusedAsOutdated(update) ? {...update, message: reason} : update,
+  )
 }
 
-/** Servers that refuse a new signature too have a deletion that is dated ahead. */
+/**
+ * Explains the responses to a reissued account. If a server still refuses it as deleted, the
+ * deletion is dated in the future.
+ */
 export const withLateDeletion = (updates: Update[]): Update[] =>
-  updates.map((update) => (isDeleted(update) ? {...update, message: LATE_DELETION} : update))
+  updates.map((update) =>
+    isRefusedAsDeleted(update) ? {...update, message: LATE_DELETION} : update,
+  )
 
 const LATE_DELETION =
   'the deletion is dated in the future, like the last version of the account; push again after that time'
@@ -83,11 +99,12 @@ export async function reissue(
 ): Promise<Account> {
   const {sub, iat = 0} = account.claims
   // Servers do not say when an account was deleted: in the past, or at the time of its JWT.
-  const deleted = refusals.some(isDeleted) ? Math.floor(Date.now() / 1000) : 0
-  const stored = Math.max(getIssueTime(before), await findLatestIssue(audience, sub))
-  const earliest = 1 + Math.max(stored, deleted, Number(iat))
+  const deletedAt = refusals.some(isRefusedAsDeleted) ? Math.floor(Date.now() / 1000) : 0
+  const latestOnServers = Math.max(getIssueTime(before), await findLatestIssue(audience, sub))
+  const earliest = 1 + Math.max(latestOnServers, deletedAt, Number(iat))
 
-  // A time in the next second would be newer than that of an edit right after the push.
+  // A JWT that is dated ahead would be newer than an edit right after the push. So wait for its
+  // time, unless that takes more than a second.
   const aheadMs = earliest * 1000 - Date.now()
   if (aheadMs > 0 && aheadMs <= 1000) await delay(aheadMs)
   return reissueAccount(account, earliest)

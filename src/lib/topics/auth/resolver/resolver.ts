@@ -14,24 +14,25 @@ import {type Account, listAccountSigners, signerAmong} from '../store/store.ts'
 
 /*
  * Requests to servers in operator mode over the system account. Servers with the NATS resolver
- * (`resolver: {type: full}`) store accounts. Those with a memory resolver only accept changes of accounts that are in
- * use, until they restart.
+ * (`resolver: {type: full}`) store accounts. Those with a memory resolver only accept changes of
+ * accounts that are in use, until they restart.
  */
 
 /** The servers to ask, by name, and how long (ms) to wait for them. */
 export type Audience = {nc: NatsConnection; names: string[]; timeout: number}
 
+// The outcome of a push or deletion on one server.
 export type Update = {server: string; ok: boolean; message: string}
 
 /**
  * Sends a request to all servers.
  *
- * @returns undefined if none supports it
- *
- * @param wait for `all` servers, or only a moment after the last response, because `some` may not
- *   respond. `first` also stops at the first response with content
+ * @param wait `all` waits for every server. `some` waits only a moment after the last response,
+ *   because some servers may not respond. `first` does so too, and also stops at the first response
+ *   with content.
+ * @returns undefined if no server supports the request
  */
-async function ask(
+async function requestFromServers(
   {nc, names, timeout}: Audience,
   subject: string,
   body = '',
@@ -62,16 +63,23 @@ export async function serverNames(servers: Servers): Promise<string[]> {
   ].sort()
 }
 
+/** Sends an account to the servers. A server that does not respond gets a failed update. */
 export async function push(audience: Audience, jwt: string, publicKey: string): Promise<Update[]> {
-  const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${publicKey}.CLAIMS.UPDATE`, jwt)
+  const responses = await requestFromServers(
+    audience,
+    `$SYS.REQ.ACCOUNT.${publicKey}.CLAIMS.UPDATE`,
+    jwt,
+  )
   if (!responses) throw noSystemAccount()
 
   const updates = responses.map(readUpdate)
   const silent = audience.names.filter((name) => !updates.some(({server}) => server === name))
-  const isStored = updates.some(({ok, message}) => ok && message !== UNUSED)
+  const isStored = updates.some(({ok, message}) => ok && message !== CACHE_SKIPPED)
   return [
     ...updates.map((update) =>
-      isStored || update.message !== UNUSED ? update : {...update, ok: false, message: UNSTORED},
+      isStored || update.message !== CACHE_SKIPPED
+        ? update
+        : {...update, ok: false, message: ONLY_CACHES},
     ),
     ...silent.map((server) => ({server, ok: false, message: 'no response'})),
   ]
@@ -81,8 +89,8 @@ export async function push(audience: Audience, jwt: string, publicKey: string): 
  * The response of a server with `type: cache` for an account that it does not use. It requests the
  * account from other servers when needed.
  */
-const UNUSED = 'jwt update cache skipped'
-const UNSTORED =
+const CACHE_SKIPPED = 'jwt update cache skipped'
+const ONLY_CACHES =
   'it only caches accounts, and no server stores them; one needs resolver: {type: full}'
 
 function readUpdate(text: string): Update {
@@ -106,7 +114,7 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
   // Servers 2.15.4 and later refuse a deletion that is older than their version of the account.
   const issued = Math.max(await findLatestIssue(audience, claims.sub), Number(claims.iat ?? 0))
   const jwt = signJwt(request as unknown as Claims, signer, issued)
-  const responses = await ask(audience, '$SYS.REQ.CLAIMS.DELETE', jwt)
+  const responses = await requestFromServers(audience, '$SYS.REQ.CLAIMS.DELETE', jwt)
   if (!responses) throw notStored()
 
   const updates = responses.map(readUpdate)
@@ -135,7 +143,12 @@ export const getIssueTime = (stored: StoredVersion): number =>
   stored === 'memory' ? 0 : Number(stored?.claims.iat ?? 0)
 
 export async function lookUp(audience: Audience, key: string): Promise<StoredVersion> {
-  const responses = await ask(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', 'first')
+  const responses = await requestFromServers(
+    audience,
+    `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`,
+    '',
+    'first',
+  )
   if (!responses) return 'memory'
   const jwt = responses.find(Boolean)
   return jwt ? readJwt<AccountClaims>(jwt, `account ${key}`, 'account') : undefined
@@ -143,7 +156,7 @@ export async function lookUp(audience: Audience, key: string): Promise<StoredVer
 
 /** The time (s) of the newest version of an account on any server; 0 if none is known. */
 export async function findLatestIssue(audience: Audience, key: string): Promise<number> {
-  const asking = ask(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', 'some')
+  const asking = requestFromServers(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', 'some')
   const responses = await asking.catch((error) => {
     if (!isDenied(error)) throw error
   })
@@ -177,7 +190,8 @@ export async function query(audience: Audience, wanted: string): Promise<Resolve
  *
  * @returns undefined if the user may not list them
  */
-export async function listOthers(audience: Audience, known: string[]) {
+export async function listOthers(audience: Audience, excludedKeys: string[]) {
+  // This is null if the request is denied, and undefined if no server stores accounts.
   const keys = await listKeys(audience).catch((error) => {
     if (!isDenied(error)) throw error
     return null
@@ -186,7 +200,7 @@ export async function listOthers(audience: Audience, known: string[]) {
 
   const others: {name?: string; public_key: string}[] = []
   for (const key of keys ?? []) {
-    if (known.includes(key)) continue
+    if (excludedKeys.includes(key)) continue
     const found = await lookUp(audience, key)
     others.push({name: found === 'memory' ? undefined : found?.claims.name, public_key: key})
   }
@@ -195,7 +209,7 @@ export async function listOthers(audience: Audience, known: string[]) {
 
 /** @returns undefined if no server stores accounts */
 async function listKeys(audience: Audience): Promise<string[] | undefined> {
-  const responses = await ask(audience, '$SYS.REQ.CLAIMS.LIST')
+  const responses = await requestFromServers(audience, '$SYS.REQ.CLAIMS.LIST')
   if (!responses) return undefined
 
   const keys = responses

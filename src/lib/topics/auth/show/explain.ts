@@ -28,7 +28,7 @@ import {hideSecrets} from './secrets.ts'
 
 type Signer = {operator?: string; account?: string; role?: string}
 
-/** Searches the store for the key that signed a JWT. */
+/** Searches the store for the key that signed a JWT. `signer` is empty if it is not found. */
 function findSigner({iss, nats}: Claims): {account?: Account; role?: Role; signer: Signer} {
   for (const operator of listOperators(ignoreBroken)) {
     if ([operator.claims.sub, ...(operator.claims.nats.signing_keys ?? [])].includes(iss)) {
@@ -84,6 +84,7 @@ export function findClaimsOrigin(claims: Claims) {
     signer.operator && `operator ${signer.operator}`,
   ]
 
+  // The account no longer has the key that signed this user.
   const isRemoved =
     nats.type === 'user' && account !== undefined && !listUserSigners(account).includes(iss)
   const signedBy = isRemoved
@@ -174,7 +175,7 @@ export function explainClaims(
   }
 
   const user = claims as Claims<UserLimits>
-  const permissions = account ? applyToUser({claims: user, account}).limits : user.nats
+  const permissions = account ? applyToUser({claims: user, account}).effective : user.nats
   const rows: Row[] = [
     ...about,
     ['Revoked', revoked || undefined],

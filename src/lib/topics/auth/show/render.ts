@@ -19,7 +19,8 @@ import {
   type User,
 } from '../store/store.ts'
 
-/* Renders operators, accounts and users as text (`render…`), or as the JSON of the Go client (`stored…`). */
+// Renders operators, accounts and users as text (`render…`), or as the JSON of the Go client
+// (`stored…`).
 
 export const shownTime = (seconds: Seconds | undefined): string | undefined =>
   seconds === undefined ? undefined : dateTime(new Date(Number(seconds) * 1000))
@@ -55,9 +56,9 @@ export function renderAccount(account: Account): string {
   ]
   const {name, claims, operator} = account
   const users = listUsers(account, ignoreBroken)
-  const known = [...users, ...listAccounts(operator, ignoreBroken)]
+  const entities = [...users, ...listAccounts(operator, ignoreBroken)]
   const label = (key: string) => {
-    const owner = known.find((one) => one.claims.sub === key)
+    const owner = entities.find((one) => one.claims.sub === key)
     return owner ? `${owner.name} (${key})` : key
   }
 
@@ -139,7 +140,7 @@ export function renderUser(user: User): string {
   const role = findUserRole(user)
   const {account} = user
   const applied = applyToUser(user)
-  const {limits} = applied
+  const {effective: limits} = applied
 
   const rows: Row[] = [
     ['Account', `${account.name} (${account.claims.sub})`],
@@ -156,7 +157,7 @@ export function renderUser(user: User): string {
   return configuration(`User ${user.name} (${sub})`, rows, appliedSections(applied))
 }
 
-export const appliedSections = ({limits, usesDefaults}: Applied): Section[] =>
+export const appliedSections = ({effective: limits, usesDefaults}: Applied): Section[] =>
   permissionSections(limits, usesDefaults ? 'the default permissions of the account' : undefined)
 
 /** Says so if the permissions of a user do not count, because a callout replaces them. */

@@ -58,7 +58,7 @@ type Named = {name: string; claims: {sub: string}}
 
 type Search<T> = {
   noun: string
-  /** The names of an item, in order of precedence. */
+  /** The one or two names of an item, in order of precedence. */
   names: (item: T) => (string | undefined)[]
   /** The text for an item in errors. */
   label: (item: T) => string
@@ -72,24 +72,27 @@ export function findOne<T>(
   wanted: string | undefined,
   {noun, names, label, hint}: Search<T>,
 ): T {
-  const matches = [0, 1].map((at) => items.filter((item) => names(item)[at] === wanted))
-  const found = wanted === undefined ? items : (matches.find(({length}) => length > 0) ?? [])
-  const [first] = found
-  if (first !== undefined && found.length === 1) return first
+  const matchesByPrecedence = [0, 1].map((at) => items.filter((item) => names(item)[at] === wanted))
+  const candidates =
+    wanted === undefined ? items : (matchesByPrecedence.find(({length}) => length > 0) ?? [])
+  const [first] = candidates
+  if (first !== undefined && candidates.length === 1) return first
 
-  const known = (found.length > 0 ? found : items).map(label).join(', ')
-  if (found.length > 1) throw new UsageError(`several ${noun}s exist`, `give one of them: ${known}`)
-  const near = didYouMean(
+  const labels = (candidates.length > 0 ? candidates : items).map(label).join(', ')
+  if (candidates.length > 1) {
+    throw new UsageError(`several ${noun}s exist`, `give one of them: ${labels}`)
+  }
+  const suggestion = didYouMean(
     wanted ?? '',
     items.flatMap((item) => names(item)[0] ?? []),
   )
   throw new NotFoundError(
     wanted === undefined ? `there is no ${noun}` : `${noun} not found: ${quote(wanted)}`,
-    near ?? (known ? `existing: ${known}` : hint),
+    suggestion ?? (labels ? `existing: ${labels}` : hint),
   )
 }
 
-const find = <T extends Named>(items: T[], wanted: string, noun: string, hint?: string): T =>
+const findEntity = <T extends Named>(items: T[], wanted: string, noun: string, hint?: string): T =>
   findOne(items, wanted, {
     noun,
     hint,
@@ -107,7 +110,7 @@ async function pick<T extends Named>(items: T[], type: string, hint = 'give its 
   if (!shouldAsk('required', {needsStderr: true})) {
     throw new UsageError(`several ${type}s exist: ${names.join(', ')}`, hint)
   }
-  return find(items, await pickName(`Which ${type}?`, names), type)
+  return findEntity(items, await pickName(`Which ${type}?`, names), type)
 }
 
 /**
@@ -125,7 +128,7 @@ async function findOperator(name?: string): Promise<Operator> {
   const hint = 'create one: nats auth init NAME, or nats auth operator add NAME'
   const wanted = name ?? selectedOperator()
   if (wanted !== undefined && (name !== undefined || all.length > 0)) {
-    return find(all, wanted, 'operator', hint)
+    return findEntity(all, wanted, 'operator', hint)
   }
 
   const [first] = all
@@ -150,10 +153,10 @@ export async function chooseAccount(
   const operator = await chooseOperator(reporter, operatorName)
   const all = listAccounts(operator)
   const hint = 'create one: nats auth account add NAME'
-  if (name !== undefined) return find(all, name, 'account', hint)
-  const [own, other] = all.filter((account) => !isSystem(account))
+  if (name !== undefined) return findEntity(all, name, 'account', hint)
+  const [first, second] = all.filter((account) => !isSystem(account))
   if (all.length === 0) throw new NotFoundError(`operator ${operator.name} has no account`, hint)
-  return own && !other ? own : pick(all, 'account')
+  return first && !second ? first : pick(all, 'account')
 }
 
 /** Returns the user that `userArgs` name, or else the only one, or the one that the user picks. */
@@ -165,7 +168,7 @@ export async function chooseUser(
   const account = await chooseAccount(reporter, args.account, operatorName)
   const all = listUsers(account)
   const hint = `create one: ${shellLine`nats auth user add NAME ${account.name}`}`
-  if (args.name !== undefined) return find(all, args.name, 'user', hint)
+  if (args.name !== undefined) return findEntity(all, args.name, 'user', hint)
 
   const [first] = all
   if (!first) throw new NotFoundError(`account ${account.name} has no user`, hint)
@@ -174,13 +177,13 @@ export async function chooseUser(
 
 /** The public key of a user, which need not be in the store if it is given as one. */
 export const findUserKey = (account: Account, user: string): string =>
-  kindOfKey(user) === 'user' ? user : find(listUsers(account), user, 'user').claims.sub
+  kindOfKey(user) === 'user' ? user : findEntity(listUsers(account), user, 'user').claims.sub
 
 /** Like `findUserKey`, for an account. */
 export const findAccountKey = (operator: Operator, account: string): string =>
   kindOfKey(account) === 'account'
     ? account
-    : find(listAccounts(operator), account, 'account').claims.sub
+    : findEntity(listAccounts(operator), account, 'account').claims.sub
 
 /** A signing key of an account. Only roles have a template. */
 export type SigningKey = {key: string} & Partial<Role>

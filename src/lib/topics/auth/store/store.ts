@@ -175,7 +175,7 @@ export const listPlainKeys = ({claims: {sub, nats}, operator}: Account): string[
   ...(nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [key] : [])),
 ]
 
-/** Returns one of these keys with its seed, if possible the `preferred` one. */
+/** Returns a key of `listPlainKeys` with its seed, if possible the `preferred` one. */
 export function findPlainSigner(account: Account, preferred?: string): KeyPair {
   const keys = listPlainKeys(account).toSorted(
     (a, b) => Number(b === preferred) - Number(a === preferred),
@@ -200,9 +200,9 @@ export const listUserSigners = (account: Account): string[] => [
   ...listRoles(account).map(({key}) => key),
 ]
 
-type Checked = Pick<User, 'claims' | 'account'>
+type UserInAccount = Pick<User, 'claims' | 'account'>
 
-export const findUserRole = ({claims, account}: Checked) =>
+export const findUserRole = ({claims, account}: UserInAccount) =>
   listRoles(account).find(({key}) => key === claims.iss)
 
 /** Whether a user has, or had, a role: it then has no limits of its own. */
@@ -216,11 +216,11 @@ export const revokedUntil = ({nats}: {nats: {revocations?: Revocations}}, user: 
     -1,
   )
 
-export const isRevoked = ({claims, account}: Checked) =>
+export const isRevoked = ({claims, account}: UserInAccount) =>
   revokedUntil(account.claims, claims.sub) >= (claims.iat ?? 0)
 
 /** Whether a user is a bearer user although the account does not allow it. */
-export const isBearerRefused = (user: Checked): boolean =>
+export const isBearerRefused = (user: UserInAccount): boolean =>
   Boolean(
     (findUserRole(user)?.template ?? user.claims.nats).bearer_token &&
       user.account.claims.nats.limits?.disallow_bearer,

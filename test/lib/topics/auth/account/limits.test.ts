@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {checkNumbers} from '#topics/auth/account/limits.ts'
+import {checkImportExportLimits} from '#topics/auth/account/limits.ts'
 import type {AccountClaims, Claims} from '#topics/auth/jwt/claims.ts'
 
 test('an account without wildcard exports may keep one, but not add one', () => {
@@ -10,6 +10,8 @@ test('an account without wildcard exports may keep one, but not add one', () => 
     claims: {nats: before} as Claims<AccountClaims>,
   })
 
-  expect(() => checkNumbers(nats, saved({limits}))).toThrow('may not export subjects with wild')
-  expect(() => checkNumbers(nats, saved(nats))).not.toThrow()
+  expect(() => checkImportExportLimits(nats, saved({limits}))).toThrow(
+    'may not export subjects with wild',
+  )
+  expect(() => checkImportExportLimits(nats, saved(nats))).not.toThrow()
 })
