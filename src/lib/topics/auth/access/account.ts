@@ -54,35 +54,37 @@ function nameOf(account: Account, key: string): string {
   return claims ? `${claims.nats.type} ${name}` : key
 }
 
+/** A signing key with a template is a role. Any other is a plain key, and restricts no user. */
 function compareSigningKeys(before: Account, after: Account): Effect[] {
-  const keys = listSigningKeys(before)
+  const oldKeys = listSigningKeys(before)
   return listSigningKeys(after).flatMap(({key, role, template}) => {
-    const old = keys.find((one) => one.key === key)
-    const compare = (earlier: UserLimits, current: UserLimits) =>
-      // A role that keeps using the defaults changes with them, which is reported once.
-      hasPermissions(earlier) || hasPermissions(current)
-        ? comparePermissions(
-            applyToRole(earlier, before.claims),
-            applyToRole(current, after.claims),
-            key,
-          )
-        : []
-
-    if (!template) {
-      if (old?.template) return impliedEffect(`role ${old.role} no longer restricts its users`)
-      return old ? [] : namedEffect(`the key ${key} can now sign users`)
+    const old = oldKeys.find((one) => one.key === key)
+    if (template) {
+      const effects = compareRole(key, old?.template, template, {before, after})
+      return prefixWithOwner(`role ${role}`, effects)
     }
 
-    return prefixWithOwner(
-      `role ${role}`,
-      old?.template
-        ? [
-            ...compare(old.template, template),
-            ...compareUserLimits(withRoleLimits(old.template), withRoleLimits(template)),
-          ]
-        : [namedEffect('it is new, and its users can log in'), ...compare({}, template)],
-    )
+    if (old?.template) return impliedEffect(`role ${old.role} no longer restricts its users`)
+    return old ? [] : namedEffect(`the key ${key} can now sign users`)
   })
+}
+
+/** @param oldTemplate undefined if the key was not a role before */
+function compareRole(
+  key: string,
+  oldTemplate: UserLimits | undefined,
+  template: UserLimits,
+  account: {before: Account; after: Account},
+): Effect[] {
+  // A new role is compared with an empty one, which has the account's defaults.
+  const before = applyToRole(oldTemplate ?? {}, account.before.claims)
+  const after = applyToRole(template, account.after.claims)
+  // A role that keeps using the defaults changes with them, which is reported for the account.
+  const hasOwnPermissions = hasPermissions(oldTemplate) || hasPermissions(template)
+  const effects = hasOwnPermissions ? comparePermissions(before, after, key) : []
+
+  if (!oldTemplate) return [namedEffect('it is new, and its users can log in'), ...effects]
+  return [...effects, ...compareUserLimits(withRoleLimits(oldTemplate), withRoleLimits(template))]
 }
 
 /** A callout is on if it has `auth_users`: the users of its service, which bypass it. */

@@ -73,17 +73,21 @@ const FUNCTION_CALL = /(\{\{.*?\}\})/
 function expandFunctions(subject: string, account: Claims, user?: Claims): string[] {
   let subjects = ['']
   for (const part of subject.split(FUNCTION_CALL)) {
-    const values = expandPart(part, account, user) ?? [part]
+    const values = expandPart(part, account, user)
     subjects = subjects.flatMap((start) => values.map((value) => start + value))
   }
   return subjects
 }
 
-function expandPart(call: string, account: Claims, user?: Claims): string[] | undefined {
+/**
+ * The values of a function, such as `{{tag(team)}}`. Other text stays as it is, and so does a
+ * function of the user if no user is given.
+ */
+function expandPart(part: string, account: Claims, user?: Claims): string[] {
   const [, ofAccount, name, tag] =
-    /^\{\{\s*(account-)?(name|subject|tag)\((.*)\)\s*\}\}$/.exec(call.toLowerCase()) ?? []
+    /^\{\{\s*(account-)?(name|subject|tag)\((.*)\)\s*\}\}$/.exec(part.toLowerCase()) ?? []
   const owner = ofAccount ? account : user
-  if (!name || !owner) return undefined
+  if (!name || !owner) return [part]
   if (name !== 'tag') return [name === 'name' ? (owner.name ?? '') : owner.sub]
 
   const prefix = `${tag}:`

@@ -41,40 +41,62 @@ function listAllowed(action: Action, permissions: Permissions): string[] {
 }
 
 function compareSubjects(action: Action, before: Applied, after: Applied): Effect[] {
-  const doing = ACTIONS[action]
-  const deny = after.effective[action]?.deny ?? []
-  const wasAllowed = listAllowed(action, before.effective)
-  const allowed = listAllowed(action, after.effective).filter((rule) => !isCovered(rule, deny))
+  const deniedBefore = before.effective[action]?.deny ?? []
+  const deniedAfter = after.effective[action]?.deny ?? []
+  const allowedBefore = listAllowed(action, before.effective)
+  const allowedAfter = listUncovered(listAllowed(action, after.effective), deniedAfter)
+  const listOverlappingAllowed = (denyRule: string) =>
+    allowedAfter.filter((allowRule) => mayOverlap(denyRule, allowRule))
 
-  // A list is always given as a whole, so each entry of a changed one was typed.
-  const {allow: own = []} = after.stored[action] ?? {}
-  const isTyped = own.length > 0 && !isDeepStrictEqual(own, before.stored[action]?.allow)
-  const added = allowed
-    .filter((rule) => !isCovered(rule, wasAllowed))
-    .map((rule) =>
-      (isTyped ? namedEffect : impliedEffect)(`${doing} to ${showRule(rule)} is now allowed`),
-    )
+  const newlyAllowed = listUncovered(allowedAfter, allowedBefore)
+  // The subjects of a removed deny rule are still forbidden unless an allow rule matches them.
+  const noLongerDenied = listUncovered(deniedBefore, deniedAfter).filter(
+    (rule) => listOverlappingAllowed(rule).length > 0,
+  )
 
-  const undenied = (before.effective[action]?.deny ?? []).filter((rule) => !isCovered(rule, deny))
-  const opened = undenied.filter((rule) => allowed.some((other) => mayOverlap(rule, other)))
-  const reopened = opened.map((rule) => {
-    const isStated =
-      isTyped && allowed.every((other) => !mayOverlap(rule, other) || isCovered(other, [rule]))
-    return (isStated ? namedEffect : impliedEffect)(
-      `${doing} to ${showRule(rule)} is no longer denied`,
-    )
-  })
+  const isTyped = hasNewAllowList(action, before, after)
+  // A typed `a.b` states that it lifts the denial of `a.*`. A typed `>` does so as a side effect.
+  const isLiftedByName = (denyRule: string) =>
+    isTyped &&
+    listOverlappingAllowed(denyRule).every((allowRule) => isCovered(allowRule, [denyRule]))
+  const toEffect = (rule: string, outcome: string, isNamed: boolean) =>
+    (isNamed ? namedEffect : impliedEffect)(`${ACTIONS[action]} to ${showRule(rule)} ${outcome}`)
 
-  const removed = without(before.stored[action]?.allow, own)
-  const ownDenials = without(before.stored[action]?.deny, after.stored[action]?.deny)
-  const idle = without(ownDenials, opened).filter((rule) => !isCovered(rule, deny))
-  const lost = removed.filter((rule) => !isCovered(rule, listAllowed(action, after.stored)))
   return [
-    ...added,
-    ...reopened,
-    ...compareQueues(wasAllowed, allowed),
-    ...droppedEffects(`the subjects allowed for ${doing}`, lost.map(quoted)),
-    ...droppedEffects(`the subjects denied for ${doing}`, idle.map(quoted)),
+    ...newlyAllowed.map((rule) => toEffect(rule, 'is now allowed', isTyped)),
+    ...noLongerDenied.map((rule) => toEffect(rule, 'is no longer denied', isLiftedByName(rule))),
+    ...compareQueues(allowedBefore, allowedAfter),
+    ...findDroppedRules(action, before, after, noLongerDenied),
+  ]
+}
+
+/** A list is always given as a whole, so each entry of a changed one was typed. */
+function hasNewAllowList(action: Action, before: Applied, after: Applied): boolean {
+  const {allow = []} = after.stored[action] ?? {}
+  return allow.length > 0 && !isDeepStrictEqual(allow, before.stored[action]?.allow)
+}
+
+/**
+ * Finds the rules that have left the stored lists, unless a remaining rule covers them.
+ *
+ * @param noLongerDenied deny rules to leave out, because they have an effect of their own
+ */
+function findDroppedRules(
+  action: Action,
+  before: Applied,
+  after: Applied,
+  noLongerDenied: string[],
+): Effect[] {
+  const listRemoved = (list: 'allow' | 'deny') =>
+    without(before.stored[action]?.[list], after.stored[action]?.[list])
+  const allowRules = listUncovered(listRemoved('allow'), listAllowed(action, after.stored))
+  const denyRules = listUncovered(
+    without(listRemoved('deny'), noLongerDenied),
+    after.effective[action]?.deny ?? [],
+  )
+  return [
+    ...droppedEffects(`the subjects allowed for ${ACTIONS[action]}`, allowRules.map(quoted)),
+    ...droppedEffects(`the subjects denied for ${ACTIONS[action]}`, denyRules.map(quoted)),
   ]
 }
 
@@ -130,6 +152,9 @@ function isCovered(rule: string, others: string[]): boolean {
         (group === undefined || (queue !== undefined && covers(group, queue))),
     )
 }
+
+const listUncovered = (rules: string[], others: string[]): string[] =>
+  rules.filter((rule) => !isCovered(rule, others))
 
 /** The value of a function may be any number of tokens. */
 function mayOverlap(one: string, other: string): boolean {
