@@ -114,32 +114,11 @@ export function applyAccountFlags(
   flags: FlagValues<typeof accountFlags>,
 ): void {
   const {connections: conn, subscriptions: subs, payload, leafnodes: leaf, imports, exports} = flags
-  const {bearer, description, expiry, tags, jetstream, 'js-cluster-traffic': traffic} = flags
+  const {bearer, description, expiry, tags, 'js-cluster-traffic': traffic} = flags
   const {nats} = claims
   const limits = {...nats.limits, ...omitUndefined({subs, payload, imports, exports, conn, leaf})}
   if (bearer !== undefined) limits.disallow_bearer = !bearer
-  const values = flags as Interfaces.OutputFlags<never>
-  const storage = omitUndefined(
-    Object.fromEntries(
-      Object.entries(JETSTREAM_FIELDS).map(([flag, field]) => [field, values[flag]]),
-    ),
-  )
-
-  const isLimited = Object.keys(storage).length > 0
-  if (jetstream === false) {
-    for (const field of [...Object.values(JETSTREAM_FIELDS), 'tiered_limits'] as const) {
-      delete limits[field]
-    }
-  } else if (flags['js-tier'] !== undefined) {
-    setTier(limits, `R${flags['js-tier']}`, storage)
-  } else if (isLimited && limits.tiered_limits) {
-    throw new UsageError(
-      'the account has tiered limits (for each number of replicas)',
-      'name one with --js-tier, or remove all with --no-jetstream first',
-    )
-  } else if ((jetstream || isLimited) && !limits.tiered_limits) {
-    Object.assign(limits, hasJetStream(limits) ? {} : initialJetStreamLimits(limits), storage)
-  }
+  applyJetStreamFlags(limits, flags)
 
   nats.limits = limits
   if (traffic !== undefined) nats.cluster_traffic = traffic
@@ -148,6 +127,36 @@ export function applyAccountFlags(
 
   if (expiry === 0) delete claims.exp
   else if (expiry !== undefined) claims.exp = Math.floor((Date.now() + expiry) / 1000)
+}
+
+/** A flag for a JetStream limit also turns JetStream on. */
+function applyJetStreamFlags(limits: AccountLimits, flags: FlagValues<typeof accountFlags>): void {
+  if (flags.jetstream === false) {
+    for (const field of Object.values(JETSTREAM_FIELDS)) delete limits[field]
+    delete limits.tiered_limits
+    return
+  }
+
+  const values = flags as Interfaces.OutputFlags<never>
+  const changes = omitUndefined(
+    Object.fromEntries(
+      Object.entries(JETSTREAM_FIELDS).map(([flag, field]) => [field, values[flag]]),
+    ),
+  )
+  const hasChanges = Object.keys(changes).length > 0
+
+  if (flags['js-tier'] !== undefined) {
+    setTier(limits, `R${flags['js-tier']}`, changes)
+  } else if (limits.tiered_limits) {
+    if (!hasChanges) return
+    throw new UsageError(
+      'the account has tiered limits (for each number of replicas)',
+      'name one with --js-tier, or remove all with --no-jetstream first',
+    )
+  } else if (flags.jetstream || hasChanges) {
+    if (!hasJetStream(limits)) Object.assign(limits, initialJetStreamLimits(limits))
+    Object.assign(limits, changes)
+  }
 }
 
 /**

@@ -82,12 +82,12 @@ export function completeImport(
   const imported = {...wanted}
   const importerKey = account.claims.sub
   const expandedSubject = insertHashes(wanted.subject, importerKey, wanted.account)
-  const exported =
-    source && findMatchingExport(source, {...wanted, subject: expandedSubject}, importerKey)
+  const exported = source && findMatchingExport(source, {...wanted, subject: expandedSubject})
   // Servers do not replace functions such as `{{account-hash()}}` in an activation token.
   if (exported?.token_req) imported.subject = expandedSubject
 
   if (exported?.account_token_position) {
+    checkTokenPosition(expandedSubject, exported.account_token_position, importerKey)
     const subjectTokens = imported.subject.split('.')
     subjectTokens[exported.account_token_position - 1] = importerKey
     imported.subject = subjectTokens.join('.')
@@ -103,36 +103,29 @@ export function completeImport(
   return imported
 }
 
-function findMatchingExport(
-  source: Account,
-  {account: sourceKey, subject, type}: Import,
-  importerKey: string,
-): Export {
-  const all = source.claims.nats.exports ?? []
-  const matching = all.filter((one) => covers(insertHashes(one.subject, sourceKey), subject))
-  const found = matching.find((exported) => exported.type === type)
-  if (!found) {
-    const otherType =
-      type === 'stream' ? 'it is a service: add --service' : 'it is a stream: leave out --service'
-    const hint = matching.length
-      ? otherType
-      : `it exports ${all.map((exported) => exported.subject).join(', ') || 'nothing'}`
-    throw new UsageError(
-      `account ${source.name} does not export the ${type} ${quote(subject)}`,
-      hint,
-    )
-  }
+/** @throws UsageError if no export of the import's type covers its subject */
+function findMatchingExport(source: Account, {account: sourceKey, subject, type}: Import): Export {
+  const exports = source.claims.nats.exports ?? []
+  const covering = exports.filter((one) => covers(insertHashes(one.subject, sourceKey), subject))
+  const match = covering.find((exported) => exported.type === type)
+  if (match) return match
 
-  const place = found.account_token_position
-  const token = place ? subject.split('.')[place - 1] : undefined
-  if (place && token !== '*' && token !== importerKey) {
-    throw new UsageError(
-      `token ${place} of ${quote(subject)} must be the public key of the importing account`,
-      `set that token to * or ${importerKey}`,
-    )
-  }
+  const wrongTypeHint =
+    type === 'stream' ? 'it is a service: add --service' : 'it is a stream: leave out --service'
+  const hint = covering.length
+    ? wrongTypeHint
+    : `it exports ${exports.map((exported) => exported.subject).join(', ') || 'nothing'}`
+  throw new UsageError(`account ${source.name} does not export the ${type} ${quote(subject)}`, hint)
+}
 
-  return found
+/** @param position of the token that must be `*` or the importer's key; the first is 1 */
+function checkTokenPosition(subject: string, position: number, importerKey: string): void {
+  const token = subject.split('.')[position - 1]
+  if (token === '*' || token === importerKey) return
+  throw new UsageError(
+    `token ${position} of ${quote(subject)} must be the public key of the importing account`,
+    `set that token to * or ${importerKey}`,
+  )
 }
 
 /** @param exp seconds since 1970 */
