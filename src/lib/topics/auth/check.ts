@@ -179,7 +179,7 @@ function* checkClaims(object: string, claims: Claims, expiry: number): Iterable<
 
 function* checkMode(object: string, file: string): Iterable<Finding> {
   if (isAccessibleToOthers(file)) {
-    yield {...critical('readable', object, file), command: `chmod 600 ${file}`}
+    yield {...critical('readable', object, file), command: shellLine`chmod 600 ${file}`}
   }
 }
 
