@@ -14,3 +14,13 @@ test('the command for a readable seed quotes its path', async () => {
   chmodSync(file, 0o644)
   expect((await nats('auth check', options)).stdout).toContain(`chmod 600 '${file}'`)
 })
+
+test('default permissions that lock out the callout service are found', async () => {
+  const {run, options} = place()
+  await run('auth init O', 'auth account edit APP --callout-user app --sub-allow orders')
+  const problem = 'user app may not subscribe to $SYS.REQ.USER.AUTH'
+  expect((await nats('auth check', options)).stdout).toContain(problem)
+
+  await run('auth user edit app APP --pub-deny orders')
+  expect((await nats('auth check', options)).stdout).not.toContain(problem)
+})

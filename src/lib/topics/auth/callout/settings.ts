@@ -4,17 +4,11 @@ import {shellLine} from '#core/base/text.ts'
 import {Flags, type FlagValues, repeatable, textFlag} from '#core/flags/flags.ts'
 import {covers} from '#core/message/subject.ts'
 import type {Problem} from '#core/output/layout/findings.ts'
+import {applyToUser} from '../access/applied.ts'
 import type {AccountClaims, Callout} from '../jwt/claims.ts'
 import {kindOfKey, newKey} from '../jwt/nkeys.ts'
 import {findAccountKey, findUserKey} from '../store/select.ts'
-import {
-  type Account,
-  findUserRole,
-  hasKey,
-  ignoreBroken,
-  listUsers,
-  type User,
-} from '../store/store.ts'
+import {type Account, hasKey, ignoreBroken, listUsers, type User} from '../store/store.ts'
 import {CALLOUT_SUBJECT} from './response.ts'
 
 // The auth callout of an account, in operator mode.
@@ -118,7 +112,7 @@ export function checkCallout(account: Account, accounts: Account[]): Problem[] {
 }
 
 function mayReceive(user: User): boolean {
-  const {allow = [], deny = []} = (findUserRole(user)?.template ?? user.claims.nats).sub ?? {}
+  const {allow = [], deny = []} = applyToUser(user).effective.sub ?? {}
   const matches = (rule: string) => covers(rule.split(' ')[0]!, CALLOUT_SUBJECT)
   return (allow.length === 0 || allow.some(matches)) && !deny.some(matches)
 }
