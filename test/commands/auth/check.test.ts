@@ -24,3 +24,14 @@ test('default permissions that lock out the callout service are found', async ()
   await run('auth user edit app APP --pub-deny orders')
   expect((await nats('auth check', options)).stdout).not.toContain(problem)
 })
+
+test('a JWT with an expiry of 0 does not expire, as for servers', async () => {
+  const {run, json, options, file, rewrite} = place()
+  await run('auth init O')
+  rewrite((claims) => (claims.exp = 0), 'APP', 'app')
+  expect((await nats('auth check', options)).stdout).not.toContain('expired')
+
+  const explain = `auth explain ${file('stores', 'O', 'accounts', 'APP', 'users', 'app.jwt')}`
+  expect(await json(explain)).toMatchObject({valid: true})
+  expect((await run(explain))[0]).toContain('Valid: always')
+})

@@ -164,7 +164,7 @@ function* checkClaims(object: string, claims: Claims, expiry: number): Iterable<
   const tags = nats.tags?.filter((tag) => tag !== cleanTag(tag)) ?? []
   if (tags.length > 0) yield warning('tags', object, tags.join(', '))
 
-  const left = exp === undefined ? Infinity : Number(exp) * 1000 - Date.now()
+  const left = exp ? Number(exp) * 1000 - Date.now() : Infinity
   if (left <= 0) yield critical('expired', object, `expired ${duration(-left)} ago`)
   else if (left < expiry) yield warning('expired', object, `expires in ${duration(left)}`)
 

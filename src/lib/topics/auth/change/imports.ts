@@ -177,7 +177,7 @@ function findActivationProblem(
   if ((nats.issuer_account ?? iss) !== account) return 'was not issued by the account of --source'
   if (nats.kind !== type) return `is for a ${nats.kind}`
   if (!covers(nats.subject, subject)) return `is for ${quote(nats.subject)}`
-  if (exp !== undefined && Number(exp) * 1000 < Date.now()) return 'has expired'
+  if (exp && Number(exp) * 1000 < Date.now()) return 'has expired'
   return undefined
 }
 

@@ -114,9 +114,9 @@ export function signJwt<T>({jti: _, ...claims}: Claims<T>, signer: KeyPair, earl
 }
 
 /** Whether a JWT has become valid and has not expired. Servers reject others. */
-export function isCurrent({nbf = 0, exp = Infinity}: Claims): boolean {
+export function isCurrent({nbf = 0, exp}: Claims): boolean {
   const now = Date.now() / 1000
-  return nbf <= now && now < exp
+  return nbf <= now && (!exp || now < exp)
 }
 
 /** In version 1 the signature covers only the claims. */

@@ -55,7 +55,7 @@ function validity({nbf, exp}: Claims): string {
   if (nbf !== undefined && until(nbf) > 0) {
     return `from ${shownTime(nbf)} on, in ${duration(until(nbf))}`
   }
-  if (exp === undefined) return 'always'
+  if (!exp) return 'always'
 
   const left = until(exp)
   return left > 0
