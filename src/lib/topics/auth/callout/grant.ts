@@ -35,9 +35,10 @@ export async function askProgram(
 
   const {pass, auth_token: token} = request.connect_opts ?? {}
   const secrets = [pass, token].filter(Boolean).map(String)
-  const [line = ''] = stderr.toString().trim().split('\n')
-  const reason = secrets.reduce((text, secret) => text.replaceAll(secret, MASK), line.trim())
-  throw new CliError(truncate(reason, MAX_REASON_LENGTH) || failure)
+  // Secrets are masked before the text is cut, because they can contain line breaks.
+  const masked = secrets.reduce((text, secret) => text.replaceAll(secret, MASK), stderr.toString())
+  const [line = ''] = masked.trim().split('\n')
+  throw new CliError(truncate(line.trim(), MAX_REASON_LENGTH) || failure)
 }
 
 const invalid = (problem: string) =>

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {readGrant} from '#topics/auth/callout/grant.ts'
+import {askProgram, readGrant} from '#topics/auth/callout/grant.ts'
 
 test.each(['', '\n', 'true\r\n', '{}', '\uFEFF{}\n'])(
   'the output %j admits the client',
@@ -56,4 +56,10 @@ test('an empty list allows nothing', () => {
   expect(readGrant('{"permissions": {"sub": {"allow": []}}}').permissions?.sub).toEqual({
     deny: ['>'],
   })
+})
+
+test('the reason masks a password that has several lines', async () => {
+  const request = {user_nkey: '', server_id: {id: ''}, connect_opts: {pass: 'open\nsesame'}}
+  const program = ['node', '-e', 'console.error("wrong: open\\nsesame"); process.exitCode = 1']
+  await expect(askProgram(program, request, 20_000)).rejects.toThrow(/^wrong: \*\*\*$/)
 })
