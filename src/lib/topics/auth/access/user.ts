@@ -18,7 +18,7 @@ export function compareUsers(before: User, after: User): Effect[] {
   ]
 
   if (isRevoked(before) && !isRevoked(after)) {
-    const command = shellLine`nats auth account edit ${after.account.name} --revoke ${after.name}`
+    const command = shellLine`nats auth account edit ${after.account.name} --revoke ${after.name} --operator ${after.account.operator.name}`
     effects.push(
       impliedEffect(`it was revoked, but its new credentials are valid; to undo: ${command}`),
     )
