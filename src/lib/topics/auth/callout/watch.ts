@@ -99,6 +99,8 @@ export class LoginWatcher {
     try {
       const opened = openRequest(message, this.xkeys)
       const key = `${opened.request.server_id.id} ${opened.request.client_info?.id}`
+      // An earlier login of this connection would otherwise leave its timer running.
+      if (this.pending.has(key)) this.finish(key)
       this.pending.set(key, {
         opened,
         login: {...describeClient(opened.request), verdict: 'unknown'},
