@@ -53,7 +53,7 @@ export function startBackups<T>(
 
   return {
     /** Shows the output of a backup, and returns its result. */
-    finish(stream: string): Promise<T> {
+    showAndAwait(stream: string): Promise<T> {
       const {output, saving} = backups.get(stream)!
       output.release()
       return saving

@@ -1,5 +1,6 @@
 // A server confirms a restore before its peers have the messages, and before the cluster has
-// recorded the consumers.
+// recorded the consumers. So this file takes samples of each restored stream, until
+// judge-restore.ts decides from them that the cluster has it.
 
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -66,8 +67,8 @@ export class RestoredStream {
 }
 
 /**
- * A cluster makes progress when its lag reaches a new low since its peak. The lag is unknown at first,
- * so it can rise before it falls. A lag that only goes up and down is no progress.
+ * A cluster makes progress when its lag reaches a new low since its peak. The lag is unknown at
+ * first, so it can rise before it falls. A lag that only goes up and down is no progress.
  */
 class CatchUpProgress {
   private peak = 0

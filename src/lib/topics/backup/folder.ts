@@ -160,10 +160,10 @@ export function backupFolders(directory: string): string[] {
   const entries = listEntries(directory).filter(({name}) => !name.startsWith('.'))
   const folders = entries.filter((entry) => entry.isDirectory()).map(({name}) => name)
   const follow = (name: string) => followLink(join(directory, name))
-  const known = new Set(['.', ...folders].map(follow))
+  const realFolders = new Set(['.', ...folders].map(follow))
   const links = entries
     .map(({name}) => name)
-    .filter((name) => !known.has(follow(name)))
+    .filter((name) => !realFolders.has(follow(name)))
     .filter((name) => statIfExists(follow(name))?.isDirectory() ?? true)
   return [...folders, ...links].sort()
 }

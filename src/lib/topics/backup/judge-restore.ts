@@ -1,3 +1,6 @@
+// A restore is confirmed when the cluster has listed its consumers and, if it is replicated, no
+// replica has lagged for `CURRENT_MS`. That time begins at `CATCH_UP_RETRY_MS` at the earliest.
+
 import {minus} from '#core/base/integers.ts'
 import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
@@ -56,19 +59,23 @@ export function judgeRestore(restored: Restored, samples: Sample[]): Verdict {
   if (!last) return {status: 'open', lacks, offline: []}
   if (isReplaced(backup, last)) return {status: 'replaced', lacks: [], offline: []}
 
-  const lastLed = samples.findLast((sample) => getLeader(sample))
-  lacks.push(...listLags(backup, last, lastLed))
-  const firstCurrent = samples[samples.findLastIndex((one) => listLags(backup, one).length > 0) + 1]
-  const trustedSince = Math.max(firstCurrent?.ms ?? Infinity, CATCH_UP_RETRY_MS)
+  const lastWithLeader = samples.findLast((sample) => getLeader(sample))
+  lacks.push(...listLags(backup, last, lastWithLeader))
+  // The first sample after the last one with a lag; undefined while the stream lags.
+  const currentSince = samples[samples.findLastIndex((one) => listLags(backup, one).length > 0) + 1]
+  const trustedSince = Math.max(currentSince?.ms ?? Infinity, CATCH_UP_RETRY_MS)
   const isConfirmed = lacks.length === 0 && last.ms - trustedSince >= CURRENT_MS
   return {
     status: isConfirmed ? 'confirmed' : 'open',
     lacks,
-    offline: lastLed ? listOffline(lastLed) : [],
+    offline: lastWithLeader ? listOffline(lastWithLeader) : [],
   }
 }
 
-/** The consumers that no sample has, and that cannot have expired. */
+/**
+ * The consumers that no sample has, and that cannot have expired. Before the first sample, these
+ * are all of them. After a sample without a list there are none, because they cannot be checked.
+ */
 export function listUnlisted({consumers}: Restored, samples: Sample[]): ConsumerConfig[] {
   return consumers.filter(({name, durable_name: durable, inactive_threshold: threshold}) => {
     const lifetimeMs = (Number(threshold) || (durable ? Infinity : EPHEMERAL_NS)) / 1e6
@@ -90,15 +97,15 @@ function isReplaced(backup: BackupDescription, sample: Sample): boolean {
   const info = getInfo(sample)
   // Without a time in the backup, its messages look like newer ones.
   if (!info || (info.state.messages > 0 && !isTime(backup.state.last_ts))) return false
-  // A healthy stream has no consumers at first either.
+  // No consumers are expected here, because a healthy stream has none at first either.
   return isReplacedByPeers(info, {backup, consumers: []})
 }
 
-/** @param lastLed the last sample with a leader */
-function listLags(backup: BackupDescription, sample: Sample, lastLed?: Sample): Lack[] {
+/** @param lastWithLeader the last sample with a leader */
+function listLags(backup: BackupDescription, sample: Sample, lastWithLeader?: Sample): Lack[] {
   const info = getInfo(sample)
   if (!info?.cluster?.leader) {
-    const leader = getLeader(lastLed)
+    const leader = getLeader(lastWithLeader)
     const former = leader ? ` (start ${leader}, which may have the only copy)` : ''
     // As if no replica had anything.
     const amount = Number(backup.state.last_seq) * backup.config.num_replicas! + 1

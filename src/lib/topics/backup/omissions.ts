@@ -22,6 +22,7 @@ export type Omissions = {
  * Compares a new backup with the consumers of its stream, if this user may list them.
  *
  * @param old undefined for the format of 2.15
+ * @param started the `performance.now()` at which the backup began
  */
 export async function findOmissions(
   api: JetStreamApi,
@@ -29,10 +30,13 @@ export async function findOmissions(
   old: OldContents | undefined,
   started: number,
 ): Promise<Omissions> {
-  const hasAll = old ? old.consumers.length >= state.consumer_count : true
-  // A cluster before 2.15 counts only the consumers on the leader of the stream.
-  const isComplete = seemsSingle(api) ? hasAll : !old && state.consumer_count === 0
-  const listing = isComplete
+  const hasAllConsumers = old ? old.consumers.length >= state.consumer_count : true
+  // A cluster before 2.15 counts only the consumers on the leader of the stream. A newer cluster
+  // saves all consumers, but each of them can lose acknowledgements.
+  const cannotHaveOmissions = seemsSingle(api)
+    ? hasAllConsumers
+    : !old && state.consumer_count === 0
+  const listing = cannotHaveOmissions
     ? undefined
     : await ifSuccessful(listReachableConsumers(api.asOptional, config.name))
   const durable = (listing?.items ?? []).filter(isOnline).filter(({config}) => config.durable_name)
@@ -43,11 +47,12 @@ export async function findOmissions(
     return {redelivering: affected.map(({name}) => `${config.name} > ${name}`)}
   }
 
-  const isNew = ({created, ts}: ConsumerInfo) =>
+  // This compares two durations, so the clocks of the server and the client need not agree.
+  const isNewerThanBackup = ({created, ts}: ConsumerInfo) =>
     Date.parse(ts ?? '') - Date.parse(created) < performance.now() - started
   const saved = new Set(old.consumers.map(({name}) => name))
   const names = [
-    ...durable.filter((info) => !isNew(info)).map(({name}) => name),
+    ...durable.filter((info) => !isNewerThanBackup(info)).map(({name}) => name),
     ...(listing?.missing ?? []),
   ]
   const missing = [...new Set(names)].filter((name) => !saved.has(name)).sort()
@@ -58,12 +63,22 @@ export async function findOmissions(
   }
 }
 
-/** Filters raise the difference of stream sequences, and redeliveries that of consumer sequences. */
-function losesAcks({cluster, delivered, ack_floor: floor, num_ack_pending: open}: ConsumerInfo) {
+/**
+ * Whether a consumer in a cluster has acknowledged messages above its ack floor: it has delivered
+ * more since the floor than are pending. Both kinds of sequences must show that, because filters
+ * raise the difference of stream sequences, and redeliveries that of consumer sequences.
+ */
+function losesAcks({
+  cluster,
+  delivered,
+  ack_floor: floor,
+  num_ack_pending: ackPending,
+}: ConsumerInfo) {
+  // A single leaf node uses its own name as that of its cluster.
   const isClustered = cluster?.name && cluster.name !== cluster.leader
-  if (!isClustered || !open || !delivered || !floor) return false
+  if (!isClustered || !ackPending || !delivered || !floor) return false
   return (['stream_seq', 'consumer_seq'] as const).every(
-    (field) => minus(delivered[field] ?? 0, floor[field] ?? 0) > open,
+    (field) => minus(delivered[field] ?? 0, floor[field] ?? 0) > ackPending,
   )
 }
 

@@ -1,3 +1,7 @@
+// A restore has three phases. `plan/` finds out what it will do, before anything is sent. This file
+// uploads the archive, waits for the server's result, and removes the partial stream after a
+// failure. confirm.ts then waits until the cluster has the stream.
+
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {minus} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -102,7 +106,7 @@ async function transfer(
   let progress: Progress | undefined
   const send = async () => {
     signal.throwIfAborted()
-    source.changes = await readHeaderChanges(api, sources, reporter)
+    source.headerChanges = await readHeaderChanges(api, sources, reporter)
     const chunks = upload.chunksOf(size)
     log(`Starting restore of Stream "${name}" from file "${folder}"\n`)
     reporter.notice(`Starting restore of "${name}" from ${file.path} using ${chunks} chunks`)
@@ -113,7 +117,7 @@ async function transfer(
     reporter.notice(
       `Sent ${chunks} chunks, server will now restore the snapshot, this might take a long time`,
     )
-    return finish(api, upload, plan)
+    return finishRestore(api, upload, plan)
   }
 
   try {
@@ -121,12 +125,12 @@ async function transfer(
   } catch (error) {
     upload.stop()
     progress?.finish()
-    const delayed = ({message}: Error) =>
+    const reportRetry = ({message}: Error) =>
       reporter.inform(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
 
     if (error instanceof ReplacedError) throw error
 
-    const removed = await undoRestore(api, upload, backup, signal, delayed).catch((problem) => {
+    const removed = await undoRestore(api, upload, backup, signal, reportRetry).catch((problem) => {
       const {message} = describeError(error)
       const {message: reason} = describeError(problem)
       throw new CliError(`${message}; stream "${name}" may be partially restored: ${reason}`, {
@@ -136,6 +140,7 @@ async function transfer(
       })
     })
     if (removed) reporter.inform(`Deleted the partially restored stream "${name}"`)
+    // An error that arrived as the verdict has no request yet, which its hints need.
     if (error instanceof ApiError && !findFailedRequest(error)) {
       withRequest(error, {api, change: {action: 'restore', stream: name}, payload: backup})
     }
@@ -172,7 +177,11 @@ async function openUpload(
  * Waits for the stream after the whole archive is sent. This can take any time, and the connection
  * may be lost meanwhile, but the server must respond to requests.
  */
-async function finish(api: JetStreamApi, upload: Upload, plan: RestorePlan): Promise<StreamInfo> {
+async function finishRestore(
+  api: JetStreamApi,
+  upload: Upload,
+  plan: RestorePlan,
+): Promise<StreamInfo> {
   const {config, state} = plan.backup
   let missed = 0
   let resolveFound!: (info: StreamInfo) => void

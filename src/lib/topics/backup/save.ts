@@ -1,3 +1,7 @@
+// A backup is a folder with an archive and its description (folder.ts). The server makes the
+// archive, which it calls a snapshot, and this file receives it. `archive/` reads and writes
+// archives, which lets `inspect/` and `edit/` work without a server. restore.ts sends one back.
+
 import {closeSync, openSync, writeFileSync} from 'node:fs'
 import {createInbox} from '@nats-io/nats-core'
 import {CliError, deferredRejection, describeError, ExitCode} from '#core/base/errors.ts'

@@ -43,7 +43,7 @@ class StreamChangedError extends CliError {}
  * - A single server acknowledges the whole archive before it reports that the name is in use.
  *
  * @param signal leaves less time if it is aborted
- * @param delayed called with the first problem that requires another attempt
+ * @param onFirstRetry called with the first problem that requires another attempt
  * @returns whether a stream was removed
  * @throws CliError with the reason why a stream may remain
  */
@@ -52,23 +52,23 @@ export async function undoRestore(
   upload: Upload,
   description: BackupDescription,
   signal: AbortSignal,
-  delayed: (problem: Error) => void,
+  onFirstRetry: (problem: Error) => void,
 ): Promise<boolean> {
-  const wasComplete = upload.isEnded()
+  const wasEndSent = upload.isEnded()
   let problem: Error | undefined
   let isLate = false
 
   const firstTimeout = signal.aborted ? PAUSE_MS : RESPONSE_MS
   const remove = (attempt: number) => {
     const timeout = Math.min(firstTimeout * 2 ** (attempt - 1), api.timeout)
-    return removeStream(api, upload, description, wasComplete, timeout)
+    return removeStream(api, upload, description, wasEndSent, timeout)
   }
 
   const shouldRetry = (error: unknown) => {
     if (isLate || error instanceof StreamChangedError) return false
     if (isDenied(error) || api.connection.isClosed()) return false
 
-    if (!problem) delayed(error as Error)
+    if (!problem) onFirstRetry(error as Error)
     problem = error as Error
     checkLiveness(api.connection)
     return true
@@ -91,11 +91,16 @@ function deadline(signal: AbortSignal, limit: number): Promise<void> {
   })
 }
 
+/**
+ * Makes one attempt, and returns whether it has deleted a stream.
+ *
+ * @param wasEndSent whether the end of the archive was sent before the restore failed
+ */
 async function removeStream(
   api: JetStreamApi,
   upload: Upload,
   description: BackupDescription,
-  wasComplete: boolean,
+  wasEndSent: boolean,
   timeout: number,
 ): Promise<boolean> {
   const {name} = description.config
@@ -103,7 +108,9 @@ async function removeStream(
   if (!upload.verdict()) {
     // Ends the restore, so that no stream is created later.
     const exists = (await find()) !== undefined
-    if (!wasComplete) {
+    if (!wasEndSent) {
+      // A server that has no stream yet is told to discard the archive. It does not respond to
+      // that, so the end is sent in both cases, to get a verdict.
       if (!exists) upload.abort()
       upload.end()
     }
@@ -117,8 +124,8 @@ async function removeStream(
   if (verdict instanceof ApiError && NAME_IN_USE.includes(verdict.causeCode)) return false
 
   const found = await find()
-  if (found && !isRestored(found, description)) return false
-  if (!found && wasComplete && !(verdict instanceof Error)) {
+  if (found && !isFromRestoreOrThrow(found, description)) return false
+  if (!found && wasEndSent && !(verdict instanceof Error)) {
     throw new CliError('the server may still be restoring the archive')
   }
 
@@ -138,7 +145,7 @@ async function removeStream(
  *
  * @throws StreamChangedError if it has such messages
  */
-function isRestored(
+function isFromRestoreOrThrow(
   {config, state}: StreamInfo,
   {config: wanted, state: saved}: BackupDescription,
 ): boolean {

@@ -4,7 +4,7 @@ import {changeSourceHeader, readSourceHeader} from '#topics/backup/archive/sourc
 
 test('only the sequence and the identity of the given source change', () => {
   const {below, bytes} = generator(1)
-  const changes = new Map([['A x.* >', {saved: 'old', identity: 'new', end: 50}]])
+  const changes = new Map([['A x.* >', {savedIdentity: 'old', newIdentity: 'new', originEnd: 50}]])
   for (let i = 0; i < 2000; i++) {
     const name = ['A', 'AB'][below(2)]
     const identity = ['old', 'older', undefined][below(3)]

@@ -9,15 +9,25 @@ import type {StreamInfo, StreamSource} from '#core/jetstream/api/streams.ts'
 import {toServerHash} from '#core/jetstream/cluster/hash.ts'
 import {listTransforms} from '#core/jetstream/loss/routes.ts'
 
-/** Headers are read as Latin-1, which keeps every byte. */
+/**
+ * The groups are STREAM, SEQUENCE, FILTERS together with DESTINATIONS, SUBJECT with the space
+ * before it, and IDENTITY. The last two are optional. Headers are read as Latin-1, which keeps
+ * every byte.
+ */
 const HEADER =
   /\nNats-Stream-Source: ([^ \r]+) (\d+) ([^ \r]+ [^ \r]+)( [^ \r]+)?(?: ([^ \r]+))?(?=\r)/
 
 /** `key` is that of `toSourceKey`. Servers before 2.15 write no identity. */
 export type SourceHeader = {key: string; sequence: Integer; identity?: string}
 
-/** Makes a source continue with a restored origin, at the latest after the sequence `end`. */
-export type HeaderChange = {saved?: string; identity: string; end: Integer}
+/** Makes a source continue with a restored origin. */
+export type HeaderChange = {
+  /** The identity in the header of the last copy. Headers with another one are not changed. */
+  savedIdentity?: string
+  newIdentity: string
+  /** Higher sequences in the headers are lowered to this one. */
+  originEnd: Integer
+}
 
 export const getIdentity = ({created = ''}: StreamInfo): string => toServerHash(created)
 
@@ -30,8 +40,8 @@ export function toSourceKey(source: StreamSource): string {
   return Buffer.from(`${source.name}${consumer} ${filters} ${destinations}`).toString('latin1')
 }
 
-function parseMatch([, name, sequence = '', filters, , identity]: string[]): SourceHeader {
-  return {key: `${name} ${filters}`, sequence: parseInteger(sequence) ?? 0, identity}
+function parseMatch([, name, sequence = '', transforms, , identity]: string[]): SourceHeader {
+  return {key: `${name} ${transforms}`, sequence: parseInteger(sequence) ?? 0, identity}
 }
 
 export function readSourceHeader(headers: Buffer): SourceHeader | undefined {
@@ -46,13 +56,13 @@ export const findSourceHeaders = (data: Buffer): SourceHeader[] =>
 /** @param changes by the key of the source */
 export function changeSourceHeader(headers: Buffer, changes: Map<string, HeaderChange>): Buffer {
   const text = headers.toString('latin1').replace(HEADER, (...match) => {
-    const [line, name, , filters, subject = ''] = match
+    const [line, name, , transforms, spaceAndSubject = ''] = match
     const {key, sequence, identity} = parseMatch(match)
     const change = changes.get(key)
-    if (!change || (identity && identity !== change.saved)) return line
+    if (!change || (identity && identity !== change.savedIdentity)) return line
 
-    const start = `\nNats-Stream-Source: ${name} ${minInteger(sequence, change.end)} ${filters}${subject}`
-    return identity ? `${start} ${change.identity}` : start
+    const start = `\nNats-Stream-Source: ${name} ${minInteger(sequence, change.originEnd)} ${transforms}${spaceAndSubject}`
+    return identity ? `${start} ${change.newIdentity}` : start
   })
   return Buffer.from(text, 'latin1')
 }

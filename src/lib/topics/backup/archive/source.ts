@@ -13,20 +13,31 @@ const CHUNKS_TOGETHER = 16
 export type CheckedFile = {
   path: string
   stats: Stats
-  /** Only in the format of 2.15: the bytes that can replace the entries before the messages. */
-  start?: {bytes: Buffer; entries: number; isChanged: boolean}
+  /** What can be sent in place of the entries before the messages. The older format has none. */
+  start?: {
+    bytes: Buffer
+    /** How many entries the file has before its messages. */
+    replacedEntries: number
+    /** Whether the state or the consumers differ from those in the file. */
+    isChanged: boolean
+  }
 }
 
-/** The bytes that a restore sends: the part of the archive that changes, and then the rest of the file. */
+/**
+ * The bytes that a restore sends: first the part of the archive that is rewritten, if any, and then
+ * the rest of the file.
+ */
 export class ArchiveSource {
   readonly size: number
-  /** The bytes of the file that were read. */
+  /** How far the file has been read or replaced, in bytes. */
   position = 0
   /** Set it before the first `read`. */
-  changes = new Map<string, HeaderChange>()
+  headerChanges = new Map<string, HeaderChange>()
   private readonly file: FileHandle
   private readonly checked: CheckedFile
-  private readonly changed = this.encodeChanged()
+  /** The generator does not run before the first `read`. */
+  private readonly rewrittenPieces = this.rewrite()
+  /** What is left of the current rewritten piece. */
   private unread: Buffer = Buffer.alloc(0)
 
   private constructor(file: FileHandle, checked: CheckedFile) {
@@ -41,7 +52,9 @@ export class ArchiveSource {
 
   /** @returns the part of the buffer that was filled; it is empty at the end */
   async read(buffer: Buffer): Promise<Buffer> {
-    if (this.unread.length === 0) this.unread = (await this.changed.next()).value ?? this.unread
+    if (this.unread.length === 0) {
+      this.unread = (await this.rewrittenPieces.next()).value ?? this.unread
+    }
     const copied = this.unread.copy(buffer)
     this.unread = this.unread.subarray(copied)
     if (copied > 0) return buffer.subarray(0, copied)
@@ -51,16 +64,20 @@ export class ArchiveSource {
     return buffer.subarray(0, bytesRead)
   }
 
-  private async *encodeChanged(): AsyncGenerator<Buffer, undefined> {
+  /**
+   * Yields the new start, and with `headerChanges` also all messages. It moves `position` past what
+   * it has replaced, so that `read` continues there with the file.
+   */
+  private async *rewrite(): AsyncGenerator<Buffer, undefined> {
     const {path, start} = this.checked
-    if (!start || (!start.isChanged && this.changes.size === 0)) return
+    if (!start || (!start.isChanged && this.headerChanges.size === 0)) return
 
     const chunks: Buffer[] = [S2_IDENTIFIER]
     const output = new ArchiveOutput((chunk) => chunks.push(Buffer.from(chunk)))
     output.write(start.bytes)
-    if (this.changes.size === 0) {
+    if (this.headerChanges.size === 0) {
       // Chunks are independent, so those of the messages can be sent as they are.
-      const {rest, offset} = await skipEntries(path, start.entries)
+      const {rest, offset} = await skipEntries(path, start.replacedEntries)
       output.write(rest)
       output.flush()
       this.position = offset
@@ -70,7 +87,7 @@ export class ArchiveSource {
       }
       for await (const entry of readArchive(path, {onRead, reuseBuffers: true})) {
         if (entry.kind !== 'message') continue
-        entry.headers = changeSourceHeader(entry.headers, this.changes)
+        entry.headers = changeSourceHeader(entry.headers, this.headerChanges)
         output.writeEntry(entry.rawSubject ?? Buffer.from(entry.subject), entry)
         if (chunks.length >= CHUNKS_TOGETHER) yield Buffer.concat(chunks.splice(0))
       }
@@ -92,7 +109,7 @@ export class ArchiveSource {
   }
 
   async close(): Promise<void> {
-    await this.changed.return(undefined)
+    await this.rewrittenPieces.return(undefined)
     await this.file.close()
   }
 }

@@ -42,9 +42,9 @@ export abstract class BackupAccountCommand extends NatsCommand {
     const {check, consumers, 'critical-warnings': critical} = flags
     const api = await this.jetstream()
     const listing = await listReachableStreams(api)
-    const lost = listUnreachable(listing)
+    const unreachable = listUnreachable(listing)
     const items = listing.items.filter(isOnline)
-    const failed: FailedStream[] = lost.map(([stream, reason]) => ({
+    const failed: FailedStream[] = unreachable.map(([stream, reason]) => ({
       stream,
       reason: `it ${reason}`,
     }))
@@ -53,15 +53,18 @@ export abstract class BackupAccountCommand extends NatsCommand {
     this.logTotals(target, items)
     await this.changes.confirm('Perform backup?', flags)
 
-    const warnings: FailedStream[] = []
+    const unsupported: FailedStream[] = []
     const redelivering: string[] = []
     const names = items.map(({config}) => config.name).sort()
     const save = async (stream: string, print: Print) => {
-      const owner = names.find((name) => fileKey(name) === fileKey(stream))
-      if (owner !== stream) throw new CliError(`${owner} uses the same folder on this system`)
+      // Names that differ only in case share a folder on some systems. The first name gets it.
+      const folderOwner = names.find((name) => fileKey(name) === fileKey(stream))
+      if (folderOwner !== stream) {
+        throw new CliError(`${folderOwner} uses the same folder on this system`)
+      }
 
       const hooks = {
-        redelivering: (names: string[]) => redelivering.push(...names),
+        redelivering: (consumerNames: string[]) => redelivering.push(...consumerNames),
         reporter: forwardTo((notice) => print(() => this.reporter.report(notice))),
         begun: ({state}: {state: {bytes: Integer}}) =>
           print(() =>
@@ -75,15 +78,16 @@ export abstract class BackupAccountCommand extends NatsCommand {
       return saved
     }
 
+    // The backups run concurrently. Their output and results are taken in the order of the names.
     const backups = startBackups(items, save)
-    const outcome = await eachStream(api, names, backups.finish, (failure, error) => {
+    const outcome = await eachStream(api, names, backups.showAndAwait, (failure, error) => {
       this.log(`Backup of ${failure.stream} failed: ${failure.reason}\n`)
-      if (error instanceof UnsupportedError && !critical) warnings.push(failure)
+      if (error instanceof UnsupportedError && !critical) unsupported.push(failure)
       else failed.push(failure)
     }).finally(backups.stop)
 
-    const result = {target, streams: outcome.done, warnings, failed}
-    if (warnings.length > 0) this.log(listFailures('Backup Warnings', warnings))
+    const result = {target, streams: outcome.done, warnings: unsupported, failed}
+    if (unsupported.length > 0) this.log(listFailures('Backup Warnings', unsupported))
 
     if (redelivering.length > 0) this.notice(describeRedelivering(redelivering))
 
@@ -91,7 +95,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
     if (outcome.done.length > 0) {
       this.warnOfOtherFolders(target, [
         ...items.map(({config}) => config.name),
-        ...lost.map(([name]) => name),
+        ...unreachable.map(([name]) => name),
       ])
     }
 

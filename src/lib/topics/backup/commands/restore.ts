@@ -23,7 +23,7 @@ export const restoreFlags = {
 }
 
 /** The flags that a repeated restore needs again. */
-const REPEATED = ['name', 'subjects', 'config', 'cluster', 'tag']
+const REPEATED_FLAGS = ['name', 'subjects', 'config', 'cluster', 'tag']
 
 /** The common part of the commands that restore a stream or an account. */
 export abstract class RestoreCommand extends NatsCommand {
@@ -56,24 +56,30 @@ export abstract class RestoreCommand extends NatsCommand {
     }
   }
 
-  /** Plans the sources, and warns. Returns the warning for after the restore. */
+  /**
+   * Plans the sources, and warns of what mirrors and sources may skip or copy twice.
+   *
+   * @param toRestoreArguments returns the words after `backup restore` that select these streams,
+   *   for the command lines in the advice
+   * @returns the warning to print after the restore, if there is one
+   */
   protected async reviewCopies(
     plans: RestorePlan[],
     others: OtherStreams,
     flags: {[name: string]: unknown},
-    select: (plans: RestorePlan[]) => string[],
+    toRestoreArguments: (plans: RestorePlan[]) => string[],
   ): Promise<string | undefined> {
     const api = await this.jetstream()
-    const later = others.saved.map(({config}) => config.name)
-    for (const warning of await planCopies(api, plans, later)) this.warn(warning)
+    const laterNames = others.saved.map(({config}) => config.name)
+    for (const warning of await planCopies(api, plans, laterNames)) this.warn(warning)
 
-    const repeated = REPEATED.flatMap((name) =>
+    const repeated = REPEATED_FLAGS.flatMap((name) =>
       [flags[name] ?? []].flat().flatMap((value) => [`--${name}`, String(value)]),
     )
     if (!flags.consumers) repeated.push('--no-consumers')
     if (flags.force) repeated.push('--force')
     const repeat = (some: RestorePlan[], replicas = flags.replicas) => {
-      const words = ['backup', 'restore', ...select(some), ...repeated]
+      const words = ['backup', 'restore', ...toRestoreArguments(some), ...repeated]
       return replicas ? [...words, '--replicas', String(replicas)] : words
     }
     const connection = selectConnectionFlags(flags)
@@ -102,7 +108,8 @@ export abstract class RestoreCommand extends NatsCommand {
     for (const {backup, notices} of plans) {
       for (const text of notices) this.inform(`Stream ${backup.config.name}: ${text}`)
     }
-    const asks = plans.some(({doubles}) => doubles) ? 'timed' : undefined
+    // Duplicates are no loss, so they need a question of their own, which must not block scripts.
+    const asks = plans.some(({causesDuplicates}) => causesDuplicates) ? 'timed' : undefined
     return this.changes.confirmLossIfAny({effect, forecasts, asks}, flags)
   }
 }

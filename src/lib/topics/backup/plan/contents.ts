@@ -14,10 +14,10 @@ export type DropReason = 'max_age' | 'ttl' | 'failed' | 'no_interest'
 
 /** Finds out which messages and consumers of an archive a server will keep after a restore. */
 export class RestoredContents {
-  /** The state in the archive. */
+  /** The state in the archive; undefined for the older format. */
   state: StreamState | undefined
   messages = 0
-  readonly saved: ArchivedConsumer[] = []
+  readonly savedConsumers: ArchivedConsumer[] = []
   readonly dropped: Record<DropReason, number> = {max_age: 0, ttl: 0, failed: 0, no_interest: 0}
   /** The messages that are stored, if only for a moment. */
   readonly stored: LimitCounter
@@ -25,7 +25,8 @@ export class RestoredContents {
   readonly sources = new Map<string, SourcePosition>()
   /** The sources of other streams that have this one as their origin. */
   followers: SourcePosition[] = []
-  private positions: SavedPosition[] | undefined
+  /** Made at the first message, which comes after all consumers in an archive. */
+  private consumerPositions: SavedPosition[] | undefined
   private readonly config: StreamConfig
   private readonly choice: ConsumerChoice
   private readonly maxPayload: number
@@ -41,7 +42,7 @@ export class RestoredContents {
   /** @throws CliError for a message that the server would refuse */
   add(entry: ArchiveEntry): void {
     if (entry.kind === 'state') this.state = entry.state
-    if (entry.kind === 'consumer') this.saved.push(entry)
+    if (entry.kind === 'consumer') this.savedConsumers.push(entry)
     if (entry.kind !== 'message') return
 
     checkMessageSize(entry, this.config)
@@ -51,7 +52,8 @@ export class RestoredContents {
     if (reason) this.dropped[reason]++
     // Limits delete the oldest messages, which include those that are too old.
     if (reason !== 'ttl' && reason !== 'max_age') this.stored.add(entry)
-    if (reason !== 'ttl') this.addToPositions(entry)
+    // A server does not restore a message whose TTL is over, so no source sees it.
+    if (reason !== 'ttl') this.addToSourcePositions(entry)
   }
 
   /** Takes a part of an archive in the older format. */
@@ -62,17 +64,21 @@ export class RestoredContents {
     }
   }
 
-  /** The number of sequences whose messages the server will not see. */
+  /**
+   * The number of sequences whose messages the server will not see. If there are more than before
+   * the last copy of a source, later copies may have been deleted.
+   */
   get gaps(): Integer {
     return this.countGaps(this.state?.last_seq ?? 0)
   }
 
+  /** Counts up to the sequence `last`, which must not be below that of a message added so far. */
   private countGaps(last: Integer): Integer {
-    const unused = minus(this.config.first_seq || 1, 1)
-    return maxInteger(0, minus(minus(last, unused), this.messages - this.dropped.ttl))
+    const beforeFirst = minus(this.config.first_seq || 1, 1)
+    return maxInteger(0, minus(minus(last, beforeFirst), this.messages - this.dropped.ttl))
   }
 
-  private addToPositions(message: ArchivedMessage): void {
+  private addToSourcePositions(message: ArchivedMessage): void {
     for (const follower of this.followers) follower.addOriginal(message)
     const header = this.sources.size > 0 && readSourceHeader(message.headers)
     if (!header) return
@@ -80,7 +86,7 @@ export class RestoredContents {
   }
 
   chooseConsumers() {
-    return chooseConsumers(this.saved, this.config, this.choice)
+    return chooseConsumers(this.savedConsumers, this.config, this.choice)
   }
 
   private checkPayload({sequence, headers, body}: ArchivedMessage): void {
@@ -97,8 +103,8 @@ export class RestoredContents {
     const {retention = 'limits'} = this.config
     if (retention === 'limits') return undefined
 
-    this.positions ??= this.chooseConsumers().consumers.map((one) => new SavedPosition(one))
-    const readers = this.positions.filter(({selects}) => selects(message.subject))
+    this.consumerPositions ??= this.chooseConsumers().consumers.map((one) => new SavedPosition(one))
+    const readers = this.consumerPositions.filter(({selects}) => selects(message.subject))
     if (readers.length === 0) return retention === 'interest' ? 'no_interest' : undefined
     if (!readers.every((reader) => reader.isDone(message))) return undefined
     return readers.some(({canGiveUp}) => canGiveUp) ? 'failed' : 'no_interest'

@@ -14,6 +14,7 @@ import {archivePath, type BackupDescription} from '../folder.ts'
 
 /** A stream that has the name of one to restore. */
 export type ExistingStream = {
+  /** Whether it seems to be left from an interrupted restore. */
   isPartial: boolean
   /** Whether it has used the sequences of the backup for newer messages, and has no others. */
   isUnrelated?: boolean
@@ -40,7 +41,7 @@ export async function findExisting(
     }
   }
 
-  const hasNewer = info.state.messages > 0 && isAfter(info.state.last_ts, backup)
+  const hasNewer = info.state.messages > 0 && isAfterBackup(info.state.last_ts, backup)
   const error = conflict(
     `Stream "${name}" already exists, but is incomplete: it has ${counted(info.state.messages, 'message')}, and the end of the backup is missing. An earlier restore may have been interrupted`,
     `check with \`${shellLine`nats stream info ${name}`}\` that no other restore is adding messages, ${describeRemoval(backup, hasNewer)}`,
@@ -69,8 +70,10 @@ export class ReplacedError extends CliError {
 }
 
 /**
- * Whether the peers of the server that received a restore have elected a leader for their own, empty
- * stream.
+ * Whether the peers of the server that received a restore have elected a leader for their own,
+ * empty stream.
+ *
+ * `consumers` are those that the stream is expected to have by now.
  */
 export function isReplacedByPeers(
   {config, cluster, state}: StreamInfo,
@@ -78,10 +81,13 @@ export function isReplacedByPeers(
 ): boolean {
   const {last_seq: end, last_ts: time} = backup.state
   if (!cluster?.leader || (config.num_replicas ?? 1) <= 1) return false
-  if (state.messages > 0 && isTime(time) && !isAfter(state.first_ts, backup)) return false
+  // Restored messages keep their times, so a first message that is old enough is from the backup.
+  if (state.messages > 0 && isTime(time) && !isAfterBackup(state.first_ts, backup)) return false
 
-  // Beside a publisher, limits or a lack of interest soon remove the sequences of the backup.
+  // Beside a publisher, limits or a lack of interest soon remove the sequences of the backup. Then
+  // only the missing consumers show the replacement.
   if (state.consumer_count === 0 && consumers.some(isLasting)) return true
+  // The stream has not reached the end of the backup, or uses its sequences for newer messages.
   return state.messages === 0 ? state.last_seq < end : state.first_seq <= end
 }
 
@@ -112,7 +118,8 @@ async function readSavedConsumers(folder: string): Promise<ConsumerConfig[]> {
   return consumers
 }
 
-const isAfter = (time: string | undefined, {state}: BackupDescription): boolean =>
+/** Whether a time is after the last message of a backup. False if either time is missing. */
+const isAfterBackup = (time: string | undefined, {state}: BackupDescription): boolean =>
   Date.parse(time ?? '') > Date.parse(state.last_ts ?? '')
 
 function isUnrelated({state}: StreamInfo, backup: BackupDescription): boolean {
@@ -122,7 +129,7 @@ function isUnrelated({state}: StreamInfo, backup: BackupDescription): boolean {
     messages > 0 &&
     isTime(backup.state.last_ts) &&
     state.first_seq <= end &&
-    isAfter(oldest, backup)
+    isAfterBackup(oldest, backup)
   )
 }
 
@@ -139,11 +146,16 @@ async function mayBePartial(
   if (saved.messages === 0) return state.last_seq === 0 && saved.last_seq > 0
   if (!isTime(saved.last_ts)) return false
   if (state.messages === 0) {
-    return state.last_seq < (isAfter(state.last_ts, backup) ? saved.first_seq : saved.last_seq)
+    // If the last message was newer than the backup, others have published to the stream. It then
+    // counts as partial only if it ends before the first saved message.
+    return (
+      state.last_seq < (isAfterBackup(state.last_ts, backup) ? saved.first_seq : saved.last_seq)
+    )
   }
-  if (isAfter(state.first_ts, backup)) return false
+  if (isAfterBackup(state.first_ts, backup)) return false
   if (state.last_seq < saved.last_seq) return true
 
+  // Publishers may have filled the sequences that an interrupted restore left unused.
   const last = await api.ifPermitted((api) => getMessage(api, config.name, {seq: saved.last_seq}))
-  return last !== undefined && isAfter(last.time, backup)
+  return last !== undefined && isAfterBackup(last.time, backup)
 }

@@ -18,7 +18,7 @@ export type LimitOptions = {
 type Amount = {
   messages: number
   bytes: number
-  /** Above the limit for each subject; undefined if they were not counted. */
+  /** How many messages exceed `max_msgs_per_subject`; undefined if that is not known. */
   excess?: number
   /** The sizes of the messages, if they are known. */
   sizes?: {smallest: number; largest: number}
@@ -31,10 +31,11 @@ export class LimitCounter {
   readonly totals: MessageTotals
   private readonly config: StreamConfig
   private readonly history: number
+  /** The messages of each subject, counted up to `history`. Further ones count as `excess`. */
   private readonly subjects = new Map<string, number>()
   private readonly sizes = {smallest: Infinity, largest: 0}
   private excess = 0
-  private hasUncounted = false
+  private hasUntrackedSubjects = false
 
   constructor(config: StreamConfig) {
     this.config = config
@@ -51,15 +52,15 @@ export class LimitCounter {
     if (this.history === Infinity) return
 
     const count = (this.subjects.get(message.subject) ?? 0) + 1
-    const isCounted = count > 1 || this.subjects.size < MAX_SUBJECTS
+    const canTrackSubject = count > 1 || this.subjects.size < MAX_SUBJECTS
     if (count > this.history) this.excess++
-    else if (isCounted) this.subjects.set(message.subject, count)
-    else this.hasUncounted = true
+    else if (canTrackSubject) this.subjects.set(message.subject, count)
+    else this.hasUntrackedSubjects = true
   }
 
   findLoss(options: LimitOptions): LimitLoss {
     const {messages, bytes} = this.totals
-    const excess = this.hasUncounted && options.isHistoryLowered ? undefined : this.excess
+    const excess = this.hasUntrackedSubjects && options.isHistoryLowered ? undefined : this.excess
     return applyLimits(this.config, {messages, bytes, excess, sizes: this.sizes}, options)
   }
 }
@@ -79,26 +80,30 @@ export function estimateLimitLoss(
   return applyLimits(config, amount, options)
 }
 
+/** Finds how many messages the limits keep at least. The others are the loss, or its maximum. */
 function applyLimits(config: StreamConfig, amount: Amount, options: LimitOptions): LimitLoss {
   const {messages, bytes, excess, sizes} = amount
   const maxMessages = options.discardsOld ? toLimit(config.max_msgs) : Infinity
   const maxBytes = options.discardsOld ? toLimit(config.max_bytes) : Infinity
-  const limits = excess === 0 ? [] : ['max_msgs_per_subject']
-  let kept = excess === undefined ? 0 : messages - excess
+  const exceeded = excess === 0 ? [] : ['max_msgs_per_subject']
+  let minKept = excess === undefined ? 0 : messages - excess
   let isExact = excess !== undefined
 
-  if (kept > maxMessages) {
-    limits.push('max_msgs')
-    kept = maxMessages
+  if (minKept > maxMessages) {
+    exceeded.push('max_msgs')
+    minKept = maxMessages
   }
 
-  const fitting = sizes ? Math.floor(maxBytes / sizes.largest) : 0
-  if (bytes > maxBytes && kept > fitting) {
-    limits.push('max_bytes')
-    kept = fitting
+  const minFitting = sizes ? Math.floor(maxBytes / sizes.largest) : 0
+  if (bytes > maxBytes && minKept > minFitting) {
+    exceeded.push('max_bytes')
+    minKept = minFitting
     isExact &&= sizes !== undefined && sizes.smallest === sizes.largest
   }
 
-  const lost = messages - kept
-  return {loss: isExact ? lossOfExactly(lost) : lossOfAtMost(lost, 'older messages'), limits}
+  const lost = messages - minKept
+  return {
+    loss: isExact ? lossOfExactly(lost) : lossOfAtMost(lost, 'older messages'),
+    limits: exceeded,
+  }
 }

@@ -58,14 +58,14 @@ export async function describeFollowers(
   const isClustered = followers.some(({cluster}) => cluster?.name)
   const startsAgain =
     isNewFormat || (isClustered && (await jetstreamHas(api, 'detectsRecreatedSource')))
-  let doubles = false
+  let causesDuplicates = false
   const warnings = followers.flatMap((other) => {
     const {name, mirror} = other.config
     const {last_seq: position} = other.state
     if (!mirror && position === 0) return []
     if (!mirror && startsAgain) {
       if (state.messages === 0) return []
-      doubles = true
+      causesDuplicates = true
       return `${name} has it as a source, so this restore makes ${name} copy its messages a second time. A stream that is restored after its source does not do that`
     }
     if (!mirror) {
@@ -74,5 +74,5 @@ export async function describeFollowers(
     if (position <= state.last_seq) return []
     return `its mirror ${name} is at sequence ${position}, and the backup at ${state.last_seq}: ${describeSkipping(other, backup, state.last_seq)}`
   })
-  return {warnings, doubles}
+  return {warnings, causesDuplicates}
 }

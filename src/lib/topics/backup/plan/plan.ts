@@ -1,3 +1,10 @@
+// Before a restore sends anything, it reads the whole archive and makes a plan: what is sent, what
+// the server will delete, and how far each source was copied. From the plans of all streams,
+// copies.ts then finds where each source will continue, and what can be skipped or copied twice.
+//
+// The new format is that of nats-server 2.15, whose messages and consumers can be read and changed.
+// The older format has the files of the server. It is sent as it is, and its losses are estimated.
+
 import {statSync} from 'node:fs'
 import {CliError} from '#core/base/errors.ts'
 import {type Integer, minus, plus} from '#core/base/integers.ts'
@@ -65,11 +72,12 @@ export type RestorePlan = {
   gaps: Integer
   /** The sources in the same account. */
   sources: SourcePosition[]
+  /** The losses and warnings that the user sees before the restore. */
   forecasts: Forecast[]
-  /** What is worth knowing, but no trouble. */
+  /** What is printed as information, and not as a warning. */
   notices: string[]
   /** Whether an existing stream will copy its messages a second time. */
-  doubles: boolean
+  causesDuplicates: boolean
   /** Why the restore needs --force. */
   refusal?: CliError
 }
@@ -81,7 +89,7 @@ export type PlanOptions = {
   /** The names of those that cannot be reached. After a crash, `streams` lacks them. */
   offline: string[]
   defaults: AccountDefaults
-  /** The sources of the streams that are restored after this one. */
+  /** The sources of the streams that were planned so far, which may copy from this one. */
   followers?: SourcePosition[]
   /** All streams in the backup of the account, also those that are not restored now. */
   saved?: BackupDescription[]
@@ -116,11 +124,15 @@ export async function planRestore(
   const {withConsumers, streams, defaults, followers = []} = options
   const isCopy = request.backup.config.name !== savedName
   const {file, isNew} = await openArchive(request, withConsumers)
-  const {config: given, notes} = isCopy
+  const {config: requestedConfig, notes} = isCopy
     ? await isolateCopy(api, request.backup.config, savedName)
     : {config: request.backup.config, notes: []}
-  const open: OpenField[] = Number(given.max_bytes) > 0 ? [] : ['max_bytes']
-  const config = await defaults.complete({config: given, open}, Number(request.backup.state.bytes))
+  // Without a size limit, `complete` chooses one if the account requires it.
+  const open: OpenField[] = Number(requestedConfig.max_bytes) > 0 ? [] : ['max_bytes']
+  const config = await defaults.complete(
+    {config: requestedConfig, open},
+    Number(request.backup.state.bytes),
+  )
   const backup = {...request.backup, config}
 
   if (isNew) checkRestoreTarget(await defaults.readAccount(), folder)
@@ -137,28 +149,30 @@ export async function planRestore(
   contents.followers = followers.filter(({source}) => source.name === config.name)
   await readContents(contents, {...file, isNew}, backup, options)
 
-  const {consumers, notes: aboutConsumers} = contents.chooseConsumers()
+  const {consumers, notes: consumerNotes} = contents.chooseConsumers()
   const {state, dropped} = contents
   const notices = describeExternalSources(config)
-  const mirror = state && findMirrorAhead(backup, options.saved ?? [])
-  if (mirror) {
-    notices.push(describeRaised(backup, mirror))
-    backup.state = raiseEnd(backup.state, mirror.state.last_seq)
+  const mirrorAhead = state && findMirrorAhead(backup, options.saved ?? [])
+  if (mirrorAhead) {
+    notices.push(describeRaised(backup, mirrorAhead))
+    backup.state = raiseEnd(backup.state, mirrorAhead.state.last_seq)
   }
-  if (state) file.start = encodeSentStart(state, contents.saved, consumers, mirror)
+  if (state) file.start = encodeSentStart(state, contents.savedConsumers, consumers, mirrorAhead)
   if (file.start?.isChanged) backup.state = {...backup.state, consumer_count: consumers.length}
 
-  const old = isNew ? undefined : await readOldContents(file.path)
-  if (old?.error) notes.push(`the backup is incomplete, because its server reported: ${old.error}`)
+  const oldContents = isNew ? undefined : await readOldContents(file.path)
+  if (oldContents?.error) {
+    notes.push(`the backup is incomplete, because its server reported: ${oldContents.error}`)
+  }
 
-  const known = isNew ? contents : undefined
-  const {loss, descriptions} = await findLoss(api, backup, savedConfig, known)
-  const {warnings, doubles} = await describeFollowers(api, backup, streams ?? [], isNew)
-  const own: Forecast = {
+  const knownContents = isNew ? contents : undefined
+  const {loss, descriptions} = await findLoss(api, backup, savedConfig, knownContents)
+  const {warnings, causesDuplicates} = await describeFollowers(api, backup, streams ?? [], isNew)
+  const restoreForecast: Forecast = {
     title: `Stream ${config.name}`,
     stream: config.name,
-    loss: {...loss, unchecked: describeUnchecked(config, options, known)},
-    descriptions: [...descriptions, ...notes, ...aboutConsumers, ...warnings],
+    loss: {...loss, unchecked: describeUnchecked(config, options, knownContents)},
+    descriptions: [...descriptions, ...notes, ...consumerNotes, ...warnings],
   }
 
   return {
@@ -166,18 +180,18 @@ export async function planRestore(
     backup,
     file,
     messages: isNew ? contents.messages : backup.state.messages,
-    consumers: old?.consumers ?? consumers.map(({name, config}) => ({...config, name})),
-    damage: old?.error,
-    size: measure(backup, known),
+    consumers: oldContents?.consumers ?? consumers.map(({name, config}) => ({...config, name})),
+    damage: oldContents?.error,
+    size: measure(backup, knownContents),
     redeliveries: consumers.reduce(
       (sum, one) => sum + Object.keys(one.state.pending ?? {}).length,
       0,
     ),
     gaps: isNew ? contents.gaps : estimateGaps(backup),
     notices,
-    doubles,
+    causesDuplicates,
     sources: [...contents.sources.values()],
-    forecasts: [own, await forecastNewStream(api, own.title, config)],
+    forecasts: [restoreForecast, await forecastNewStream(api, restoreForecast.title, config)],
     refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
   }
 }
@@ -189,13 +203,13 @@ export async function planRestore(
  */
 function encodeSentStart(
   state: NonNullable<RestoredContents['state']>,
-  saved: RestoredContents['saved'],
-  chosen: RestoredContents['saved'],
+  saved: RestoredContents['savedConsumers'],
+  chosen: RestoredContents['savedConsumers'],
   mirror: BackupDescription | undefined,
 ): CheckedFile['start'] {
   const sent = mirror ? raiseEnd(state, mirror.state.last_seq) : state
   const isChanged = sent !== state || saved.some((consumer) => !chosen.includes(consumer))
-  return {bytes: encodeStart(sent, chosen), entries: 1 + saved.length, isChanged}
+  return {bytes: encodeStart(sent, chosen), replacedEntries: 1 + saved.length, isChanged}
 }
 
 /** @param contents undefined for the older format */

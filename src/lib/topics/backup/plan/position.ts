@@ -8,34 +8,40 @@ import type {SourceHeader} from '../archive/source-header.ts'
 /** How far the clocks of two servers may differ, in nanoseconds. */
 const CLOCK_TOLERANCE = 1_000_000_000n
 
-const toSample = (body: Buffer) => `${body.length} ${body.toString('latin1', 0, 256)}`
+const toFingerprint = (body: Buffer) => `${body.length} ${body.toString('latin1', 0, 256)}`
 
-/** How far a saved stream has copied one source, and how that fits the messages of the origin. */
+/**
+ * How far a saved stream has copied one source, and how that fits the messages of the origin. Here,
+ * an original is a message of the origin, and a copy is what the saved stream has stored of it.
+ */
 export class SourcePosition {
   readonly stream: StreamConfig
   readonly source: StreamSource
   readonly filters: string[]
   /** Whether --config gives the source another start sequence than the backup. */
-  readonly hasOwnStart: boolean
-  /** The header of the last copy. */
+  readonly hasChangedStart: boolean
+  /** The header of the last copy; undefined if the archive has no copy. */
   header: SourceHeader | undefined
-  /** The last copy, and the number of sequences before it that have no message. */
-  copy: {time: bigint; sample: string; gaps: Integer} | undefined
-  /** The time of the first message of the origin that is still to be copied. */
+  /** `gaps` counts the sequences before it without a message. Not known in the older format. */
+  lastCopy: {time: bigint; fingerprint: string; gaps: Integer} | undefined
+  /** The time of the first original that is still to be copied, if one was found. */
   nextTime: bigint | undefined
   /** Whether the origin has other messages at the sequences that were copied. */
-  differs = false
-  /** The last sequence of the restored origin; undefined if the headers stay as they are. */
-  end: Integer | undefined
+  originDiffers = false
+  /**
+   * The last sequence of the origin that can have been copied. `planSource` sets it if the restore
+   * may rewrite the headers of the copies. While it is undefined, they are sent as they are.
+   */
+  originEnd: Integer | undefined
   private readonly selects: (subject: string) => boolean
-  private isFirst = true
+  private isFirstOriginal = true
 
-  constructor(stream: StreamConfig, source: StreamSource, saved: StreamConfig) {
+  constructor(stream: StreamConfig, source: StreamSource, savedConfig: StreamConfig) {
     this.stream = stream
     this.source = source
     this.filters = listTransforms(source).map(({src}) => src || '>')
     this.selects = matcher(this.filters)
-    this.hasOwnStart = !saved.sources?.some(
+    this.hasChangedStart = !savedConfig.sources?.some(
       ({name, opt_start_seq: start}) => name === source.name && start === source.opt_start_seq,
     )
   }
@@ -47,24 +53,28 @@ export class SourcePosition {
 
   addCopy(header: SourceHeader, {time, body}: ArchivedMessage, gaps: Integer): void {
     this.header = header
-    this.copy = {time, sample: toSample(body), gaps}
+    this.lastCopy = {time, fingerprint: toFingerprint(body), gaps}
   }
 
-  /** Takes the messages of the origin in their order, after all copies. */
+  /**
+   * Sets `nextTime` and `originDiffers`. Call it with the originals in their order, after the last
+   * `addCopy`.
+   */
   addOriginal({subject, sequence, time, body}: Omit<ArchivedMessage, 'headers'>): void {
     if (this.nextTime !== undefined) return
     if (sequence >= this.next) {
       if (this.selects(subject)) this.nextTime = time
-    } else if (this.copy) {
-      const isLast = sequence === this.header?.sequence
-      // An origin can be created again within the tolerance, which its first message shows.
-      const tolerance = this.isFirst && !isLast ? 0n : CLOCK_TOLERANCE
-      this.differs ||= time > this.copy.time + tolerance
+    } else if (this.lastCopy) {
+      const isOriginalOfLastCopy = sequence === this.header?.sequence
+      // A message that was stored after the last copy cannot have been copied. An origin can be
+      // created again within the tolerance, so an earlier first message is compared exactly.
+      const tolerance = this.isFirstOriginal && !isOriginalOfLastCopy ? 0n : CLOCK_TOLERANCE
+      this.originDiffers ||= time > this.lastCopy.time + tolerance
       // The copy of a counter has its own total.
-      if (isLast && !this.stream.allow_msg_counter) {
-        this.differs ||= toSample(body) !== this.copy.sample
+      if (isOriginalOfLastCopy && !this.stream.allow_msg_counter) {
+        this.originDiffers ||= toFingerprint(body) !== this.lastCopy.fingerprint
       }
     }
-    this.isFirst = false
+    this.isFirstOriginal = false
   }
 }

@@ -14,13 +14,19 @@ import type {RestorePlan} from './plan.ts'
 export type OtherStreams = {saved: BackupDescription[]; existing?: ListedStream[]}
 
 type RestoreLine = {
-  /** The words that repeat the restore for some streams. */
+  /** The command line, without `nats`, that restores these streams with the user's flags. */
   repeat(plans: RestorePlan[], replicas?: number): string[]
   /** The flags that reach the same servers. */
   connection: string[]
 }
 
-/** @returns the warnings for before and after the restore, if it has a replicated origin */
+/**
+ * Advises to restore the origins of sources with one replica, and to raise their replicas before
+ * the other streams are restored. The advice for after the restore first deletes the origins and
+ * the streams with sources.
+ *
+ * @returns the warnings for before and after the restore; undefined if there is no such risk
+ */
 export async function adviseOneReplica(
   api: JetStreamApi,
   plans: RestorePlan[],
@@ -28,41 +34,45 @@ export async function adviseOneReplica(
   {repeat, connection}: RestoreLine,
 ): Promise<{before: string; after: string} | undefined> {
   const listSourcedBy = (configs: StreamConfig[]) => {
-    const copies = configs.filter(({sources}) => sources?.length)
-    return plans.filter(({backup}) => copies.some((copy) => copiesFrom(copy, backup.config)))
+    const withSources = configs.filter(({sources}) => sources?.length)
+    return plans.filter(({backup}) => withSources.some((copy) => copiesFrom(copy, backup.config)))
   }
-  const live = existing.map(({config}) => config)
-  const origins = listSourcedBy([...saved.map(({config}) => config), ...live])
-  const raised = origins.filter(({backup}) => (backup.config.num_replicas ?? 1) > 1)
-  const replicated = raised.map(({backup}) => backup.config)
-  if (replicated.length === 0) return undefined
+  const existingConfigs = existing.map(({config}) => config)
+  const origins = listSourcedBy([...saved.map(({config}) => config), ...existingConfigs])
+  const replicatedOrigins = origins.filter(({backup}) => (backup.config.num_replicas ?? 1) > 1)
+  const replicatedConfigs = replicatedOrigins.map(({backup}) => backup.config)
+  if (replicatedConfigs.length === 0) return undefined
   if (!(await jetstreamHas(api, 'detectsRecreatedSource'))) return undefined
 
-  const steps = [repeat(origins, 1), ...raised.flatMap(listEdits)]
+  const originSteps = [repeat(origins, 1), ...replicatedOrigins.flatMap(listEdits)]
   // A stream can stop copying when it gets more replicas, until its next leader.
-  for (const {name} of replicated.filter(({mirror, sources}) => mirror || sources)) {
-    steps.push(['stream', 'cluster', 'step-down', name, '--force'])
+  for (const {name} of replicatedConfigs.filter(({mirror, sources}) => mirror || sources)) {
+    originSteps.push(['stream', 'cluster', 'step-down', name, '--force'])
   }
 
-  const rest = plans.filter((plan) => !origins.includes(plan))
-  const copies = rest.filter(({sources}) => sources.length > 0)
-  const removals = [...origins, ...copies].map(({backup}) => ['stream', 'rm', backup.config.name])
-  const render = (first: string[][], last: RestorePlan[]) =>
-    [...first, ...steps, ...(last.length > 0 ? [repeat(last)] : [])]
+  const nonOrigins = plans.filter((plan) => !origins.includes(plan))
+  const nonOriginsWithSources = nonOrigins.filter(({sources}) => sources.length > 0)
+  const removals = [...origins, ...nonOriginsWithSources].map(({backup}) => [
+    'stream',
+    'rm',
+    backup.config.name,
+  ])
+  const renderScript = (firstSteps: string[][], restoredLast: RestorePlan[]) =>
+    [...firstSteps, ...originSteps, ...(restoredLast.length > 0 ? [repeat(restoredLast)] : [])]
       .map((words) => `\n  ${shellLine`nats ${[...words, ...connection]}`}`)
       .join('')
 
-  const names = shortList(replicated.map(({name}) => name)).join(', ')
+  const names = shortList(replicatedConfigs.map(({name}) => name)).join(', ')
   const risk = `after a restore with several replicas, the messages of ${names} may be copied a second time at the next change of a leader`
-  const start = `${risk}. To avoid that,`
-  const end = raised.some(losesInMove)
+  const intro = `${risk}. To avoid that,`
+  const interestNote = replicatedOrigins.some(losesInMove)
     ? '\nWait until each edit has ended; see "Move an interest stream" in `nats help servers`'
     : ''
-  const before = `${start} restore with --replicas 1, and then raise the replicas:${render([], rest)}${end}`
+  const before = `${intro} restore with --replicas 1, and then raise the replicas:${renderScript([], nonOrigins)}${interestNote}`
   // Existing streams would copy everything once more after a second restore.
-  if (listSourcedBy(live).length > 0) return {before, after: risk}
+  if (listSourcedBy(existingConfigs).length > 0) return {before, after: risk}
 
-  const after = `${start} repeat the restore before applications start:${render(removals.reverse(), copies)}${end}`
+  const after = `${intro} repeat the restore before applications start:${renderScript(removals.reverse(), nonOriginsWithSources)}${interestNote}`
   return {before, after}
 }
 

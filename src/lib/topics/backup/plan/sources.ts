@@ -25,11 +25,11 @@ import type {RestorePlan} from './plan.ts'
 import type {SourcePosition} from './position.ts'
 
 /** How much later than its copy a message may seem to be, because the clocks of servers differ. */
-const CLOCK_MS = 50
+const CLOCK_TOLERANCE_MS = 50
 
 const toNanoseconds = (time = '') => BigInt(Math.round((parseExactTime(time) ?? 0) * 1e3)) * 1000n
 
-const describeUnknown = ({source, header}: SourcePosition, reason: string): string =>
+const describeUncertainPosition = ({source, header}: SourcePosition, reason: string): string =>
   header?.identity
     ? `may copy the messages of its source ${source.name} a second time: ${reason}`
     : `may skip messages of its source ${source.name} up to sequence ${header?.sequence}: ${reason}`
@@ -52,17 +52,19 @@ export async function planSource(
 
   const saved = plans.find(({backup}) => backup.config.name === source.name)
   if (saved && header?.identity && plans.indexOf(saved) >= plans.indexOf(plan)) {
-    return describeUnknown(position, 'the streams copy from each other')
+    return describeUncertainPosition(position, 'the streams copy from each other')
   }
   const origin = saved
     ? {...saved.backup, end: saved.backup.state.last_seq, isSame: false}
     : await readOrExplain(api, source.name, (api) => inspectOrigin(api, position, plan.backup))
-  if (typeof origin === 'string') return header?.identity && describeUnknown(position, origin)
+  if (typeof origin === 'string') {
+    return header?.identity && describeUncertainPosition(position, origin)
+  }
 
   // After deleted copies, the last header does not show how far the source was copied.
-  const isPositionKnown = header && plan.gaps === (position.copy?.gaps ?? 0)
+  const isPositionKnown = header && plan.gaps === (position.lastCopy?.gaps ?? 0)
   const describeLoss = () =>
-    describeDeleted(position, plan, origin.state) ??
+    describeDeletedCopies(position, plan, origin.state) ??
     (isPositionKnown ? describeHole(source, header.sequence, origin) : undefined)
   if (!header || origin.isSame) return describeLoss()
   const isAhead = header.sequence > origin.end
@@ -73,15 +75,17 @@ export async function planSource(
       origin.end < origin.state.last_seq
         ? 'it has reused those sequences'
         : 'on nats-server 2.15, back up the restored account before applications start, and restore that'
-    return describeUnknown(position, `it ended at ${origin.end}; ${remedy}`)
+    return describeUncertainPosition(position, `it ended at ${origin.end}; ${remedy}`)
   }
 
   // With the saved identity, the server begins at the start of the source.
-  const startsLater = position.hasOwnStart && (source.opt_start_seq ?? 0) > position.next
+  const startsLater = position.hasChangedStart && (source.opt_start_seq ?? 0) > position.next
   if (header.identity && (startsLater || origin.end === 0)) return undefined
-  if (position.differs) return describeUnknown(position, 'they differ from those that were copied')
+  if (position.originDiffers) {
+    return describeUncertainPosition(position, 'they differ from those that were copied')
+  }
 
-  position.end = origin.end
+  position.originEnd = origin.end
   if (isAhead && (origin.config.mirror || origin.config.sources?.length)) {
     return `may copy some messages of its source ${source.name} a second time: that stream was saved earlier, and will receive them again`
   }
@@ -128,13 +132,13 @@ async function inspectOrigin(
   position: SourcePosition,
   backup: BackupDescription,
 ) {
-  const {source, header, copy, filters, next} = position
+  const {source, header, lastCopy: copy, filters, next} = position
   const info = await streamInfo(api, source.name)
   const isSame = header?.identity === getIdentity(info)
   const end = isSame ? info.state.last_seq : await findOriginEnd(api, info, backup)
   // A stream that existed while another one of its name was copied.
   if (header?.identity && copy && !isSame) {
-    position.differs = toNanoseconds(info.created) < copy.time
+    position.originDiffers = toNanoseconds(info.created) < copy.time
   }
 
   const last = minInteger(header?.sequence ?? 0, end)
@@ -162,16 +166,16 @@ export async function findOriginEnd(
   copy: BackupDescription,
 ): Promise<Integer> {
   if (!isTime(copy.state.last_ts)) return state.last_seq
-  const saved = parseExactTime(copy.state.last_ts) ?? 0
-  const restored = parseExactTime(created) ?? 0
+  const lastSavedAt = parseExactTime(copy.state.last_ts) ?? 0
+  const createdAt = parseExactTime(created) ?? 0
   // Older servers restore the time of creation, too.
-  const time = restored > saved ? restored : saved + CLOCK_MS
+  const time = createdAt > lastSavedAt ? createdAt : lastSavedAt + CLOCK_TOLERANCE_MS
   return minus(await findSequence(api, config.name, {time}, api.reporter), 1)
 }
 
 /** A backup lacks the headers of deleted messages, such as finished jobs and deleted keys. */
-function describeDeleted(
-  {source, copy, nextTime}: SourcePosition,
+function describeDeletedCopies(
+  {source, lastCopy: copy, nextTime}: SourcePosition,
   {backup: {state}, gaps, file}: RestorePlan,
   origin: StreamState,
 ): string | undefined {
@@ -200,14 +204,18 @@ export async function readHeaderChanges(
 ): Promise<Map<string, HeaderChange>> {
   const changes = new Map<string, HeaderChange>()
   await forEachConcurrently(positions, CONCURRENCY.requests, async (position) => {
-    const {stream, source, header, end} = position
+    const {stream, source, header, originEnd: end} = position
     if (!header || end === undefined || (!header.identity && header.sequence <= end)) return
 
     const origin = await readOrExplain(api, source.name, (api) => streamInfo(api, source.name))
     if (typeof origin === 'string') {
-      reporter.warn(`Stream ${stream.name}: ${describeUnknown(position, origin)}`)
+      reporter.warn(`Stream ${stream.name}: ${describeUncertainPosition(position, origin)}`)
     } else {
-      changes.set(header.key, {saved: header.identity, identity: getIdentity(origin), end})
+      changes.set(header.key, {
+        savedIdentity: header.identity,
+        newIdentity: getIdentity(origin),
+        originEnd: end,
+      })
     }
   })
   return changes
