@@ -27,7 +27,7 @@ import type {RestorePlan} from './plan/plan.ts'
 import {readHeaderChanges} from './plan/sources.ts'
 import {REPLICAS_HINT} from './plan/target.ts'
 import {undoRestore} from './undo.ts'
-import {startUpload, type Upload} from './upload.ts'
+import {Upload} from './upload.ts'
 
 /**
  * Maximum number of consecutive requests without a response after the server has the whole archive.
@@ -99,7 +99,7 @@ async function transfer(
   const {name} = backup.config
   const {size} = source
   signal.throwIfAborted()
-  const upload = startUpload(api, await openUpload(api, backup, announcement))
+  const upload = new Upload(api, await openUpload(api, backup, announcement))
   const interrupt = () => upload.fail(signal.reason)
   signal.addEventListener('abort', interrupt)
 
@@ -107,7 +107,7 @@ async function transfer(
   const send = async () => {
     signal.throwIfAborted()
     source.headerChanges = await readHeaderChanges(api, sources, reporter)
-    const chunks = upload.chunksOf(size)
+    const chunks = upload.countChunks(size)
     log(`Starting restore of Stream "${name}" from file "${folder}"\n`)
     reporter.notice(`Starting restore of "${name}" from ${file.path} using ${chunks} chunks`)
     if (showProgress) progress = new Progress(size, 'bytes')
@@ -123,7 +123,7 @@ async function transfer(
   try {
     return await Promise.race([send(), upload.failed])
   } catch (error) {
-    upload.stop()
+    upload.stopSending()
     progress?.finish()
     const reportRetry = ({message}: Error) =>
       reporter.inform(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
@@ -208,14 +208,14 @@ async function finishRestore(
 
   const timer = setInterval(findStream, api.timeout)
   try {
-    upload.end()
+    upload.sendEnd()
     const ended = Promise.race([found, upload.concluded, upload.failed])
     const info = await explainIfLate(
       api.connection,
       'the server has not finished the restore',
       ended,
     )
-    const verdict = upload.verdict()
+    const {verdict} = upload
     if (info) return info
     if (verdict instanceof Error) throw verdict
     if (verdict && verdict !== 'gone') return readStreamInfo(verdict)

@@ -54,7 +54,7 @@ export async function undoRestore(
   signal: AbortSignal,
   onFirstRetry: (problem: Error) => void,
 ): Promise<boolean> {
-  const wasEndSent = upload.isEnded()
+  const wasEndSent = upload.isEndSent
   let problem: Error | undefined
   let isLate = false
 
@@ -105,14 +105,14 @@ async function removeStream(
 ): Promise<boolean> {
   const {name} = description.config
   const find = () => ifFound(streamInfo(api, name, timeout))
-  if (!upload.verdict()) {
+  if (!upload.verdict) {
     // Ends the restore, so that no stream is created later.
     const exists = (await find()) !== undefined
     if (!wasEndSent) {
       // A server that has no stream yet is told to discard the archive. It does not respond to
       // that, so the end is sent in both cases, to get a verdict.
-      if (!exists) upload.abort()
-      upload.end()
+      if (!exists) upload.sendAbort()
+      upload.sendEnd()
     }
 
     await new ResponseWait(api.connection).within(timeout, upload.concluded)
@@ -120,7 +120,7 @@ async function removeStream(
     if (!exists) await delay(PAUSE_MS)
   }
 
-  const verdict = upload.verdict()
+  const {verdict} = upload
   if (verdict instanceof ApiError && NAME_IN_USE.includes(verdict.causeCode)) return false
 
   const found = await find()
