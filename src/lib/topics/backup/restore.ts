@@ -182,21 +182,55 @@ async function finishRestore(
   upload: Upload,
   plan: RestorePlan,
 ): Promise<StreamInfo> {
+  const {polled, stopPolling} = pollStream(api, upload, plan)
+  try {
+    upload.sendEnd()
+    const ended = Promise.race([polled, upload.concluded, upload.failed])
+    const polledInfo = await explainIfLate(
+      api.connection,
+      'the server has not finished the restore',
+      ended,
+    )
+    if (polledInfo) return polledInfo
+
+    const {verdict} = upload
+    if (verdict instanceof Error) throw verdict
+    if (verdict && verdict !== 'gone') return readStreamInfo(verdict)
+
+    // The result was lost with the connection, so only polling can show that the stream is there.
+    const restored = await waitAtMost(
+      MAX_MISSED * api.timeout,
+      Promise.race([polled, upload.failed]),
+    )
+    if (!restored) throw new CliError('the server aborted the restore')
+    return restored
+  } finally {
+    stopPolling()
+  }
+}
+
+/**
+ * Requests the stream once in each `--timeout`, in case the verdict is lost. It fails the upload if
+ * the cluster has replaced the stream, or after `MAX_MISSED` requests without a response.
+ *
+ * @returns `polled`, which resolves one `--timeout` after the stream was found complete, so that a
+ *   late verdict can still come first
+ */
+function pollStream(api: JetStreamApi, upload: Upload, plan: RestorePlan) {
   const {config, state} = plan.backup
   let missed = 0
-  let resolveFound!: (info: StreamInfo) => void
-  const found = new Promise<StreamInfo>((resolve) => {
-    resolveFound = resolve
+  let resolvePolled!: (info: StreamInfo) => void
+  const polled = new Promise<StreamInfo>((resolve) => {
+    resolvePolled = resolve
   })
 
-  const findStream = async () => {
+  const timer = setInterval(async () => {
     try {
       const info = await streamInfo(api, config.name)
       if (isReplacedByPeers(info, plan)) {
         upload.fail(new ReplacedError(plan.backup))
       } else if (info.state.last_seq >= state.last_seq) {
-        // The stream is complete, but the result of the restore may be late or lost.
-        setTimeout(resolveFound, api.timeout, info).unref()
+        setTimeout(resolvePolled, api.timeout, info).unref()
       }
       missed = 0
     } catch (error) {
@@ -204,30 +238,6 @@ async function finishRestore(
       if (missed > 0) checkLiveness(api.connection)
       if (missed === MAX_MISSED) upload.fail(error)
     }
-  }
-
-  const timer = setInterval(findStream, api.timeout)
-  try {
-    upload.sendEnd()
-    const ended = Promise.race([found, upload.concluded, upload.failed])
-    const info = await explainIfLate(
-      api.connection,
-      'the server has not finished the restore',
-      ended,
-    )
-    const {verdict} = upload
-    if (info) return info
-    if (verdict instanceof Error) throw verdict
-    if (verdict && verdict !== 'gone') return readStreamInfo(verdict)
-
-    // The result was lost with the connection.
-    const restored = await waitAtMost(
-      MAX_MISSED * api.timeout,
-      Promise.race([found, upload.failed]),
-    )
-    if (!restored) throw new CliError('the server aborted the restore')
-    return restored
-  } finally {
-    clearInterval(timer)
-  }
+  }, api.timeout)
+  return {polled, stopPolling: () => clearInterval(timer)}
 }
