@@ -29,7 +29,7 @@ export class SourcePosition {
   /** Whether the origin has other messages at the sequences that were copied. */
   originDiffers = false
   /**
-   * The last sequence of the origin that can have been copied. `planSource` sets it if the restore
+   * The last sequence of the origin that can have been copied. `planCopies` sets it if the restore
    * may rewrite the headers of the copies. While it is undefined, they are sent as they are.
    */
   originEnd: Integer | undefined

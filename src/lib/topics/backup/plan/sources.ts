@@ -1,111 +1,158 @@
-// Lets the sources of restored streams continue where they were: see archive/source-header.ts.
-// Where that position is uncertain, the server copies messages twice, and the restore warns.
+// Lets the sources of restored streams continue where they were. The position of a source is in the
+// headers of the messages that it has copied, its copies: a sequence of the origin and, since 2.15,
+// the identity of the origin (archive/source-header.ts). A restored origin has a new identity, and
+// may end at a lower sequence. So a restore rewrites those headers, and leaves the configuration
+// alone. Where it cannot, or the position is uncertain, it warns of skipped or repeated messages.
 
 import {forEachConcurrently} from '#core/base/concurrent.ts'
-import {type Integer, minInteger, minus, plus} from '#core/base/integers.ts'
+import {type Integer, minus, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {ifFound} from '#core/jetstream/api/api-error.ts'
-import {
-  type StreamInfo,
-  type StreamSource,
-  type StreamState,
-  streamInfo,
-} from '#core/jetstream/api/streams.ts'
+import {type StreamSource, streamInfo} from '#core/jetstream/api/streams.ts'
 import {findBucketKind} from '#core/jetstream/bucket/kind.ts'
 import {listTransforms} from '#core/jetstream/loss/routes.ts'
-import {findSequence} from '#core/jetstream/read/find-sequence.ts'
-import {getMessage} from '#core/jetstream/read/get.ts'
-import {parseExactTime} from '#core/jetstream/read/position.ts'
-import {isTime} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {getIdentity, type HeaderChange} from '../archive/source-header.ts'
 import type {BackupDescription} from '../folder.ts'
+import {compareWithOrigin, type Origin, readOrExplain, toNanoseconds} from './origin.ts'
 import type {RestorePlan} from './plan.ts'
 import type {SourcePosition} from './position.ts'
 
-/** How much later than its copy a message may seem to be, because the clocks of servers differ. */
-const CLOCK_TOLERANCE_MS = 50
-
-const toNanoseconds = (time = '') => BigInt(Math.round((parseExactTime(time) ?? 0) * 1e3)) * 1000n
-
-const describeUncertainPosition = ({source, header}: SourcePosition, reason: string): string =>
-  header?.identity
-    ? `may copy the messages of its source ${source.name} a second time: ${reason}`
-    : `may skip messages of its source ${source.name} up to sequence ${header?.sequence}: ${reason}`
+/** What a restore does with the headers of one source, and what the user is told. */
+type SourcePlan =
+  {headers: 'keep'; warning?: string} | {headers: 'rewrite'; originEnd: Integer; warning?: string}
 
 /**
- * Decides whether the headers of a source are changed, and sets `end` of its position if so.
+ * Finds the origin of a source, and decides what happens to the headers of its copies.
  *
  * @param plans in the order of the restore
- * @returns a warning
  */
-// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one decision, with all its cases
 export async function planSource(
   api: JetStreamApi,
   position: SourcePosition,
   plan: RestorePlan,
   plans: RestorePlan[],
-): Promise<string | undefined> {
+): Promise<SourcePlan> {
   const {source, header} = position
-  if (!header && plan.gaps === 0) return undefined
+  const hasNeverCopied = !header && plan.gaps === 0
+  if (hasNeverCopied) return {headers: 'keep'}
 
-  const saved = plans.find(({backup}) => backup.config.name === source.name)
-  if (saved && header?.identity && plans.indexOf(saved) >= plans.indexOf(plan)) {
-    return describeUncertainPosition(position, 'the streams copy from each other')
-  }
-  const origin = saved
-    ? {...saved.backup, end: saved.backup.state.last_seq, isSame: false}
-    : await readOrExplain(api, source.name, (api) => inspectOrigin(api, position, plan.backup))
-  if (typeof origin === 'string') {
-    return header?.identity && describeUncertainPosition(position, origin)
-  }
-
-  // After deleted copies, the last header does not show how far the source was copied.
-  const isPositionKnown = header && plan.gaps === (position.lastCopy?.gaps ?? 0)
-  const describeLoss = () =>
-    describeDeletedCopies(position, plan, origin.state) ??
-    (isPositionKnown ? describeHole(source, header.sequence, origin) : undefined)
-  if (!header || origin.isSame) return describeLoss()
-  const isAhead = header.sequence > origin.end
-  if (!plan.file.start) {
-    // The older format cannot be changed. Servers skip such sequences since 2.12.8.
-    if (!isAhead) return describeLoss()
-    const remedy =
-      origin.end < origin.state.last_seq
-        ? 'it has reused those sequences'
-        : 'on nats-server 2.15, back up the restored account before applications start, and restore that'
-    return describeUncertainPosition(position, `it ended at ${origin.end}; ${remedy}`)
+  const originPlan = plans.find(({backup}) => backup.config.name === source.name)
+  if (originPlan) {
+    // Origins come first, except in a cycle. The identity of a later stream is not known in time.
+    const isRestoredFirst = plans.indexOf(originPlan) < plans.indexOf(plan)
+    if (header?.identity && !isRestoredFirst) {
+      return keepUncertain(position, 'the streams copy from each other')
+    }
+    const {config, state} = originPlan.backup
+    return planHeaders(position, plan, {
+      config,
+      state,
+      end: state.last_seq,
+      hasSavedIdentity: false,
+    })
   }
 
-  // With the saved identity, the server begins at the start of the source.
-  const startsLater = position.hasChangedStart && (source.opt_start_seq ?? 0) > position.next
-  if (header.identity && (startsLater || origin.end === 0)) return undefined
-  if (position.originDiffers) {
-    return describeUncertainPosition(position, 'they differ from those that were copied')
-  }
-
-  position.originEnd = origin.end
-  if (isAhead && (origin.config.mirror || origin.config.sources?.length)) {
-    return `may copy some messages of its source ${source.name} a second time: that stream was saved earlier, and will receive them again`
-  }
-  return describeLoss()
+  const reading = await readOrExplain(api, source.name, (api) =>
+    compareWithOrigin(api, position, plan.backup),
+  )
+  if ('origin' in reading) return planHeaders(position, plan, reading.origin)
+  return header?.identity ? keepUncertain(position, reading.reason) : {headers: 'keep'}
 }
 
-/** Returns what was read about an origin, or the reason why that failed. */
-async function readOrExplain<T extends object>(
-  api: JetStreamApi,
-  name: string,
-  read: (api: JetStreamApi) => Promise<T>,
-): Promise<T | string> {
-  try {
-    const found = await ifFound(read(api.with({need: 'ifPermitted'})))
-    return found ?? `it does not exist; restore ${name} first`
-  } catch (error) {
-    if (!api.isDeniedOrNotImported(error)) throw error
-    const subjects = ['INFO', 'MSG.GET'].map((action) => `${api.prefix}.STREAM.${action}.${name}`)
-    return `this user may not read it, which needs the permission for ${subjects.join(' and ')}`
+function planHeaders(position: SourcePosition, plan: RestorePlan, origin: Origin): SourcePlan {
+  const {source, header} = position
+  const warning = describeDeletedMessages(position, plan, origin)
+  if (!header || origin.hasSavedIdentity) return {headers: 'keep', warning}
+
+  const isAhead = header.sequence > origin.end
+  // The older format cannot be changed. Since 2.12.8, servers skip the sequences up to the header.
+  if (isOlderFormat(plan)) {
+    return isAhead ? keepUncertain(position, explainOlderAhead(origin)) : {headers: 'keep', warning}
   }
+
+  // With the saved identity, the server begins at the start of the source. That is right if
+  // --config sets a later start, or if the origin has nothing that can have been copied.
+  const startsLater = position.hasChangedStart && (source.opt_start_seq ?? 0) > position.next
+  if (header.identity && (startsLater || origin.end === 0)) return {headers: 'keep'}
+  if (position.originDiffers) {
+    return keepUncertain(position, 'they differ from those that were copied')
+  }
+
+  const originCatchesUp = isAhead && (origin.config.mirror || origin.config.sources?.length)
+  return {
+    headers: 'rewrite',
+    originEnd: origin.end,
+    warning: originCatchesUp
+      ? `may copy some messages of its source ${source.name} a second time: that stream was saved earlier, and will receive them again`
+      : warning,
+  }
+}
+
+const isOlderFormat = ({file}: RestorePlan): boolean => !file.start
+
+const keepUncertain = (position: SourcePosition, reason: string): SourcePlan => ({
+  headers: 'keep',
+  warning: describeUncertain(position, reason),
+})
+
+/**
+ * If a header has an identity that the origin lacks, the server copies the origin again. Without an
+ * identity, it continues after the sequence in the header.
+ */
+const describeUncertain = ({source, header}: SourcePosition, reason: string): string =>
+  header?.identity
+    ? `may copy the messages of its source ${source.name} a second time: ${reason}`
+    : `may skip messages of its source ${source.name} up to sequence ${header?.sequence}: ${reason}`
+
+/** For a backup in the older format that has copied beyond the end of its origin. */
+function explainOlderAhead({end, state}: Origin): string {
+  const detail =
+    end < state.last_seq
+      ? 'it has reused those sequences'
+      : 'on nats-server 2.15, back up the restored account before applications start, and restore that'
+  return `it ended at ${end}; ${detail}`
+}
+
+/** Warns of deleted copies that may come back, or of deleted originals that were never copied. */
+function describeDeletedMessages(
+  position: SourcePosition,
+  plan: RestorePlan,
+  origin: Origin,
+): string | undefined {
+  const {source, header, lastCopy} = position
+  // Deleted messages after the last copy may have been later copies. The last header then does not
+  // show how far the source was copied.
+  const hasGapsAfterLastCopy = plan.gaps !== (lastCopy?.gaps ?? 0)
+  if (hasGapsAfterLastCopy) return describeDeletedCopies(position, plan, origin)
+  return header && describeHole(source, header.sequence, origin)
+}
+
+/**
+ * Warns if the server may continue with a message that was copied and then deleted, such as a
+ * finished job or a deleted key.
+ */
+function describeDeletedCopies(
+  position: SourcePosition,
+  plan: RestorePlan,
+  origin: Origin,
+): string | undefined {
+  const {source, lastCopy} = position
+  const {state} = plan.backup
+  // The messages of an older archive are not known, so the oldest original is taken as the next.
+  const oldestTime = origin.state.messages > 0 ? toNanoseconds(origin.state.first_ts) : undefined
+  const nextTime = isOlderFormat(plan) ? oldestTime : position.nextTime
+  if (nextTime === undefined) return undefined
+  // A message that is newer than the last one of the stream was never copied.
+  const lastTime = toNanoseconds(state.last_ts)
+  if (lastTime > 0 && nextTime > lastTime) return undefined
+
+  const warning = `the backup does not show how far its source ${source.name} was copied, so consumed or deleted messages may come back`
+  // Without a copy or a start sequence, the server has no sequence at which to continue.
+  const hasSequence = lastCopy || source.opt_start_seq
+  const startsByTime = state.messages > 0 && (state.first_seq > 1 || source.opt_start_time)
+  if (hasSequence || !startsByTime) return warning
+  return `${warning}. The server continues at the time of the last saved message, and skips older ones if the source was behind`
 }
 
 /**
@@ -126,76 +173,10 @@ export function describeHole(
   return `it will lack the sequences ${next} to ${minus(state.first_seq, 1)} of ${source.name}, which has deleted them`
 }
 
-/** Shows a position the messages of an existing origin that matter to it. */
-async function inspectOrigin(
-  api: JetStreamApi,
-  position: SourcePosition,
-  backup: BackupDescription,
-) {
-  const {source, header, lastCopy: copy, filters, next} = position
-  const info = await streamInfo(api, source.name)
-  const isSame = header?.identity === getIdentity(info)
-  const end = isSame ? info.state.last_seq : await findOriginEnd(api, info, backup)
-  // A stream that existed while another one of its name was copied.
-  if (header?.identity && copy && !isSame) {
-    position.originDiffers = toNanoseconds(info.created) < copy.time
-  }
-
-  const last = minInteger(header?.sequence ?? 0, end)
-  const queries = filters.map((filter) => ({seq: next, next_by_subj: filter}))
-  const found = await Promise.all(
-    (last > 0 ? [{seq: last}, ...queries] : queries).map((query) =>
-      getMessage(api, source.name, query),
-    ),
-  )
-  const messages = found.filter((one) => one !== undefined).sort((a, b) => (a.seq < b.seq ? -1 : 1))
-  for (const {subject, seq: sequence, time, data = ''} of messages) {
-    const body = Buffer.from(data, 'base64')
-    position.addOriginal({subject, sequence, time: toNanoseconds(time), body})
-  }
-  return {...info, end, isSame}
-}
-
 /**
- * The last sequence of an existing origin that a saved stream can have copied. Restored messages
- * keep their times, and later ones can reuse the sequences of those that the restore has lost.
- */
-export async function findOriginEnd(
-  api: JetStreamApi,
-  {config, created = '', state}: StreamInfo,
-  copy: BackupDescription,
-): Promise<Integer> {
-  if (!isTime(copy.state.last_ts)) return state.last_seq
-  const lastSavedAt = parseExactTime(copy.state.last_ts) ?? 0
-  const createdAt = parseExactTime(created) ?? 0
-  // Older servers restore the time of creation, too.
-  const time = createdAt > lastSavedAt ? createdAt : lastSavedAt + CLOCK_TOLERANCE_MS
-  return minus(await findSequence(api, config.name, {time}, api.reporter), 1)
-}
-
-/** A backup lacks the headers of deleted messages, such as finished jobs and deleted keys. */
-function describeDeletedCopies(
-  {source, lastCopy: copy, nextTime}: SourcePosition,
-  {backup: {state}, gaps, file}: RestorePlan,
-  origin: StreamState,
-): string | undefined {
-  // The messages of an older archive are not known.
-  const oldest = origin.messages > 0 ? toNanoseconds(origin.first_ts) : undefined
-  const time = file.start ? nextTime : oldest
-  if (time === undefined || gaps === (copy?.gaps ?? 0)) return undefined
-  // A message that is newer than the last one of the stream was never copied.
-  const lastTime = toNanoseconds(state.last_ts)
-  if (lastTime > 0 && time > lastTime) return undefined
-
-  const warning = `the backup does not show how far its source ${source.name} was copied, so consumed or deleted messages may come back`
-  const startsByTime = state.messages > 0 && (state.first_seq > 1 || source.opt_start_time)
-  if (copy || source.opt_start_seq || !startsByTime) return warning
-  return `${warning}. The server continues at the time of the last saved message, and skips older ones if the source was behind`
-}
-
-/**
- * Reads the identities of the origins. A cluster changes the time of creation right after it has
- * confirmed a restore, so call this as late as possible.
+ * Reads the identities of the origins, and returns the changes by the keys of the sources. A
+ * cluster changes the time of creation right after it has confirmed a restore, so call this as late
+ * as possible.
  */
 export async function readHeaderChanges(
   api: JetStreamApi,
@@ -204,18 +185,17 @@ export async function readHeaderChanges(
 ): Promise<Map<string, HeaderChange>> {
   const changes = new Map<string, HeaderChange>()
   await forEachConcurrently(positions, CONCURRENCY.requests, async (position) => {
-    const {stream, source, header, originEnd: end} = position
-    if (!header || end === undefined || (!header.identity && header.sequence <= end)) return
+    const {stream, source, header, originEnd} = position
+    if (!header || originEnd === undefined) return
+    const needsChange = header.identity || header.sequence > originEnd
+    if (!needsChange) return
 
-    const origin = await readOrExplain(api, source.name, (api) => streamInfo(api, source.name))
-    if (typeof origin === 'string') {
-      reporter.warn(`Stream ${stream.name}: ${describeUncertainPosition(position, origin)}`)
+    const reading = await readOrExplain(api, source.name, (api) => streamInfo(api, source.name))
+    if ('origin' in reading) {
+      const newIdentity = getIdentity(reading.origin)
+      changes.set(header.key, {savedIdentity: header.identity, newIdentity, originEnd})
     } else {
-      changes.set(header.key, {
-        savedIdentity: header.identity,
-        newIdentity: getIdentity(origin),
-        originEnd: end,
-      })
+      reporter.warn(`Stream ${stream.name}: ${describeUncertain(position, reading.reason)}`)
     }
   })
   return changes
