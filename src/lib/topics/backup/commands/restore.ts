@@ -14,7 +14,7 @@ import {type Notice, toWarning} from '#core/output/reporter.ts'
 import {beforeEnd} from '#core/output/stdout.ts'
 import {planCopies} from '../plan/copies.ts'
 import {type RestorePlan, renderRestorePlan} from '../plan/plan.ts'
-import {adviseOneReplica, type OtherStreams} from '../plan/replicas.ts'
+import {adviseOneReplica, type OtherStreams, type RestoreLine} from '../plan/replicas.ts'
 
 export const restoreFlags = {
   replicas: countFlag({summary: 'Number of replicas, overriding the backup'}),
@@ -39,8 +39,13 @@ export abstract class RestoreCommand extends NatsCommand {
   /** A restore prints many lines, so its warnings are repeated at the end, or wait until then. */
   protected override printNotice(notice: Notice): void {
     const {text, isWarning} = notice
-    if (isWarning && (this.hasBegun || !this.jsonOutput)) this.warnings.add(text)
-    if (!isWarning || !this.hasBegun) super.printNotice(notice)
+    if (isWarning && this.hasBegun) {
+      this.warnings.add(text)
+      return
+    }
+
+    if (isWarning && !this.jsonOutput) this.warnings.add(text)
+    super.printNotice(notice)
   }
 
   /** Runs the restores, and ends the output with the warnings. */
@@ -73,21 +78,14 @@ export abstract class RestoreCommand extends NatsCommand {
     const laterNames = others.saved.map(({config}) => config.name)
     for (const warning of await planCopies(api, plans, laterNames)) this.warn(warning)
 
-    const repeated = REPEATED_FLAGS.flatMap((name) =>
-      [flags[name] ?? []].flat().flatMap((value) => [`--${name}`, String(value)]),
-    )
-    if (!flags.consumers) repeated.push('--no-consumers')
-    if (flags.force) repeated.push('--force')
-    const repeat = (some: RestorePlan[], replicas = flags.replicas) => {
-      const words = ['backup', 'restore', ...toRestoreArguments(some), ...repeated]
-      return replicas ? [...words, '--replicas', String(replicas)] : words
-    }
-    const connection = selectConnectionFlags(flags)
-    const advice = await adviseOneReplica(api, plans, others, {repeat, connection})
-    if (advice) this.warn(advice.before)
-    // Its commands no longer apply after the restore.
-    if (advice) this.warnings.delete(toWarning(advice.before).text)
-    return advice?.after
+    const line = createRestoreLine(flags, toRestoreArguments)
+    const advice = await adviseOneReplica(api, plans, others, line)
+    if (!advice) return undefined
+
+    this.warn(advice.before)
+    // Its commands no longer apply after the restore, so it is not repeated at the end.
+    this.warnings.delete(toWarning(advice.before).text)
+    return advice.after
   }
 
   /** @throws CliError if failed messages would be lost without --force; as `confirmLossIfAny` */
@@ -112,4 +110,21 @@ export abstract class RestoreCommand extends NatsCommand {
     const asks = plans.some(({causesDuplicates}) => causesDuplicates) ? 'timed' : undefined
     return this.changes.confirmLossIfAny({effect, forecasts, asks}, flags)
   }
+}
+
+/** Rebuilds the user's command line, so that advice can repeat it for some of the streams. */
+function createRestoreLine(
+  flags: {[name: string]: unknown},
+  toRestoreArguments: (plans: RestorePlan[]) => string[],
+): RestoreLine {
+  const repeated = REPEATED_FLAGS.flatMap((name) =>
+    [flags[name] ?? []].flat().flatMap((value) => [`--${name}`, String(value)]),
+  )
+  if (!flags.consumers) repeated.push('--no-consumers')
+  if (flags.force) repeated.push('--force')
+  const repeat = (some: RestorePlan[], replicas = flags.replicas) => {
+    const words = ['backup', 'restore', ...toRestoreArguments(some), ...repeated]
+    return replicas ? [...words, '--replicas', String(replicas)] : words
+  }
+  return {repeat, connection: selectConnectionFlags(flags)}
 }

@@ -16,6 +16,7 @@ import {
   type ListedStream,
   listReachableStreams,
   type StreamConfig,
+  type StreamState,
 } from '#core/jetstream/api/streams.ts'
 import {AccountDefaults} from '#core/jetstream/change/complete.ts'
 import type {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
@@ -25,6 +26,7 @@ import {forecastNewStream} from '#core/jetstream/loss/forecast.ts'
 import {discardsOld, isLower} from '#core/jetstream/loss/limits.ts'
 import {counted, shortList} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
+import type {ArchivedConsumer} from '../archive/format.ts'
 import {isNewFormat} from '../archive/reader.ts'
 import type {CheckedFile} from '../archive/source.ts'
 import {toSourceKey} from '../archive/source-header.ts'
@@ -150,15 +152,9 @@ export async function planRestore(
   await readContents(contents, {...file, isNew}, backup, options)
 
   const {consumers, notes: consumerNotes} = contents.chooseConsumers()
-  const {state, dropped} = contents
-  const notices = describeExternalSources(config)
-  const mirrorAhead = state && findMirrorAhead(backup, options.saved ?? [])
-  if (mirrorAhead) {
-    notices.push(describeRaised(backup, mirrorAhead))
-    backup.state = raiseEnd(backup.state, mirrorAhead.state.last_seq)
-  }
-  if (state) file.start = encodeSentStart(state, contents.savedConsumers, consumers, mirrorAhead)
-  if (file.start?.isChanged) backup.state = {...backup.state, consumer_count: consumers.length}
+  const sent = planSentStart(backup, contents, consumers, options.saved ?? [])
+  file.start = sent.start
+  backup.state = sent.state
 
   const oldContents = isNew ? undefined : await readOldContents(file.path)
   if (oldContents?.error) {
@@ -168,6 +164,7 @@ export async function planRestore(
   const knownContents = isNew ? contents : undefined
   const {loss, descriptions} = await findLoss(api, backup, savedConfig, knownContents)
   const {warnings, causesDuplicates} = await describeFollowers(api, backup, streams ?? [], isNew)
+  const {dropped} = contents
   const restoreForecast: Forecast = {
     title: `Stream ${config.name}`,
     stream: config.name,
@@ -188,7 +185,7 @@ export async function planRestore(
       0,
     ),
     gaps: isNew ? contents.gaps : estimateGaps(backup),
-    notices,
+    notices: [...describeExternalSources(config), ...sent.notices],
     causesDuplicates,
     sources: [...contents.sources.values()],
     forecasts: [restoreForecast, await forecastNewStream(api, restoreForecast.title, config)],
@@ -197,19 +194,27 @@ export async function planRestore(
 }
 
 /**
- * The start of the archive that is sent, with the stream's state and the chosen consumers.
- *
- * @param mirror a saved mirror that is ahead of the stream
+ * Returns the start of the archive that is sent, and the state for the request. Both count only the
+ * chosen consumers, and end where a saved mirror does if that is ahead. The older format has no
+ * such start, and keeps its state.
  */
-function encodeSentStart(
-  state: NonNullable<RestoredContents['state']>,
-  saved: RestoredContents['savedConsumers'],
-  chosen: RestoredContents['savedConsumers'],
-  mirror: BackupDescription | undefined,
-): CheckedFile['start'] {
-  const sent = mirror ? raiseEnd(state, mirror.state.last_seq) : state
-  const isChanged = sent !== state || saved.some((consumer) => !chosen.includes(consumer))
-  return {bytes: encodeStart(sent, chosen), replacedEntries: 1 + saved.length, isChanged}
+function planSentStart(
+  backup: BackupDescription,
+  {state: archivedState, savedConsumers}: RestoredContents,
+  chosen: ArchivedConsumer[],
+  savedStreams: BackupDescription[],
+): {start?: CheckedFile['start']; state: StreamState; notices: string[]} {
+  if (!archivedState) return {state: backup.state, notices: []}
+
+  const mirror = findMirrorAhead(backup, savedStreams)
+  const raise = (state: StreamState) => (mirror ? raiseEnd(state, mirror.state.last_seq) : state)
+  const isChanged = mirror !== undefined || savedConsumers.some((one) => !chosen.includes(one))
+  const bytes = encodeStart(raise(archivedState), chosen)
+  return {
+    start: {bytes, replacedEntries: 1 + savedConsumers.length, isChanged},
+    state: isChanged ? {...raise(backup.state), consumer_count: chosen.length} : backup.state,
+    notices: mirror ? [describeRaised(backup, mirror)] : [],
+  }
 }
 
 /** @param contents undefined for the older format */

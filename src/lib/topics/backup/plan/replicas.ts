@@ -13,7 +13,7 @@ import type {RestorePlan} from './plan.ts'
 /** The streams of backups that may be restored next, and those of the account. */
 export type OtherStreams = {saved: BackupDescription[]; existing?: ListedStream[]}
 
-type RestoreLine = {
+export type RestoreLine = {
   /** The command line, without `nats`, that restores these streams with the user's flags. */
   repeat(plans: RestorePlan[], replicas?: number): string[]
   /** The flags that reach the same servers. */
