@@ -1,4 +1,3 @@
-import {createHash} from 'node:crypto'
 import {
   copyFileSync,
   type Dirent,
@@ -160,11 +159,16 @@ export function backupFolders(directory: string): string[] {
   const entries = listEntries(directory).filter(({name}) => !name.startsWith('.'))
   const folders = entries.filter((entry) => entry.isDirectory()).map(({name}) => name)
   const follow = (name: string) => followLink(join(directory, name))
+  // With the directory itself, because a link can also lead back to it.
   const realFolders = new Set(['.', ...folders].map(follow))
-  const links = entries
-    .map(({name}) => name)
-    .filter((name) => !realFolders.has(follow(name)))
-    .filter((name) => statIfExists(follow(name))?.isDirectory() ?? true)
+  const isLinkToAdd = (name: string) => {
+    const target = follow(name)
+    if (realFolders.has(target)) return false
+    // What remains is a file, which is left out, or a link to another folder or to nothing.
+    const stats = statIfExists(target)
+    return !stats || stats.isDirectory()
+  }
+  const links = entries.map(({name}) => name).filter(isLinkToAdd)
   return [...folders, ...links].sort()
 }
 
@@ -316,97 +320,5 @@ function touch(path: string): void {
     utimesSync(path, new Date(), new Date())
   } catch {
     // The file does not exist yet.
-  }
-}
-
-const COMPRESSED = 0x00
-const UNCOMPRESSED = 0x01
-const LAST_RESERVED = 0x7f
-const STREAM_IDENTIFIER = 0xff
-/** The identifiers of Snappy and of S2, which the server writes. */
-const MAGIC = /^(?:sNaPpY|S2sTwO)$/
-const CHECKSUM_BYTES = 4
-/**
- * Type and length (3 bytes) of a chunk; if compressed, also its checksum and uncompressed size (up
- * to 5 bytes).
- */
-const HEAD_BYTES = 4 + CHECKSUM_BYTES + 5
-
-/**
- * Measures and digests the archive of a stream while it is transferred. It parses the framing of
- * S2, which is that of Snappy (https://github.com/google/snappy/blob/main/framing_format.txt), for
- * the uncompressed size and to detect truncation.
- */
-export class ArchiveMeter {
-  /** Bytes so far. */
-  size = 0
-  /** Uncompressed bytes so far. */
-  unpacked = 0
-  private readonly hash = createHash('sha256')
-  /** The beginning of the current chunk, which can be split between pieces. */
-  private readonly head = Buffer.alloc(HEAD_BYTES)
-  private headSize = 0
-  /** Remaining bytes of the current chunk. */
-  private left = 0
-  private chunks = 0
-
-  /** @throws CliError if this is not the archive of a stream */
-  update(piece: Uint8Array): void {
-    this.hash.update(piece)
-    this.size += piece.length
-    for (let at = 0; at < piece.length; ) {
-      if (this.left > 0) {
-        const skipped = Math.min(this.left, piece.length - at)
-        this.left -= skipped
-        at += skipped
-        continue
-      }
-
-      this.head[this.headSize++] = piece[at++]!
-      if (this.headSize >= 4 && this.headSize === this.neededHead()) this.readHead()
-    }
-  }
-
-  /** @throws CliError if the last chunk is incomplete */
-  end(): ArchiveMark {
-    if (this.left > 0 || this.headSize > 0 || this.chunks < 2) {
-      throw new CliError('the archive is truncated')
-    }
-    return {size: this.size, digest: `SHA-256=${this.hash.digest('base64url')}`}
-  }
-
-  private get chunkLength(): number {
-    return this.head.readUIntLE(1, 3)
-  }
-
-  private neededHead(): number {
-    const [type] = this.head
-    if (type === COMPRESSED) return 4 + Math.min(9, this.chunkLength)
-    if (type === STREAM_IDENTIFIER) return 4 + Math.min(6, this.chunkLength)
-    return 4
-  }
-
-  private readHead(): void {
-    const {head, chunkLength} = this
-    const type = head[0]!
-    const isIdentifier = type === STREAM_IDENTIFIER && MAGIC.test(head.toString('latin1', 4, 10))
-    if (this.chunks === 0 && !isIdentifier) throw new CliError('this is not a stream archive')
-    if (type > UNCOMPRESSED && type <= LAST_RESERVED) throw new CliError('the archive is damaged')
-
-    if (type === COMPRESSED) this.unpacked += this.uncompressedSize()
-    if (type === UNCOMPRESSED) this.unpacked += Math.max(0, chunkLength - CHECKSUM_BYTES)
-    this.left = chunkLength + 4 - this.headSize
-    this.headSize = 0
-    this.chunks++
-  }
-
-  /** The size at the beginning of a compressed block: 7 bits per byte, lowest first. */
-  private uncompressedSize(): number {
-    let size = 0
-    for (let i = 4 + CHECKSUM_BYTES, weight = 1; i < this.headSize; i++, weight *= 128) {
-      size += (this.head[i]! & 127) * weight
-      if (this.head[i]! < 128) break
-    }
-    return size
   }
 }

@@ -25,12 +25,12 @@ import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
+import {ArchiveMeter} from './archive/meter.ts'
 import {isNewFormat} from './archive/reader.ts'
 import {readOldContents} from './archive/tar.ts'
 import {
   ARCHIVE,
   type ArchiveMark,
-  ArchiveMeter,
   type BackupDescription,
   NEW_ARCHIVE,
   PendingBackup,

@@ -5,8 +5,8 @@ import {describe, expect, test} from 'vitest'
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {ArchiveMeter} from '#topics/backup/archive/meter.ts'
 import {
-  ArchiveMeter,
   archivePath,
   type BackupDescription,
   PendingBackup,
