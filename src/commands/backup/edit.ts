@@ -66,7 +66,7 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
     const report = await editBackup(source, {target: args.target, filter, flags, version})
 
     this.log(renderEditReport(report))
-    this.changes.logOutcomeLast(`Wrote the edited backup to ${report.target}`)
+    if (!report.dry_run) this.changes.logOutcomeLast(`Wrote the edited backup to ${report.target}`)
     return report
   }
 }

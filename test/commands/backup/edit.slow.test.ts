@@ -265,6 +265,16 @@ test('a damaged source leaves neither a folder nor a key file', async () => {
   expect(readdirSync(cwd)).toEqual(['source'])
 })
 
+test('a dry run in a terminal does not say that it wrote a backup', async () => {
+  const {createStream, run, nats, cwd} = await prepare()
+  await createStream('S')
+  await run('stream backup S source')
+
+  const {stdout} = await nats.shownInTerminal('backup edit source copy --dry-run', {cwd})
+  expect(stdout).toContain('Nothing Was Written')
+  expect(stdout).not.toContain('Wrote')
+})
+
 test('the backup of an older server is refused', async () => {
   const {url, nats} = await startServer({jetstream: true, version: '2.10'})
   const cwd = temporaryFolder()
