@@ -1,3 +1,8 @@
+// A push sends the JWT of an account from the store to the servers. It first looks up
+// `serverVersion`, the JWT that it will replace, to warn about what is lost. Each server answers
+// with an `Update`. Servers from 2.15.4 on refuse a JWT that is older than their version, or than
+// the deletion of the account. The account can then be reissued: signed with a later time.
+
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {setKey} from '#core/base/objects.ts'
 import {confirmationFlags, examples, Flags} from '#core/flags/flags.ts'
@@ -37,9 +42,19 @@ import {accountArg, chooseAccount, chooseOperator, operatorFlag} from '#topics/a
 import {type Account, listAccounts} from '#topics/auth/store/store.ts'
 import {refuseCopies} from '#topics/auth/store/two-stores.ts'
 
+// `kept` is false if no server stores accounts, so that the push is lost at a restart.
 type Pushed = {name: string; public_key: string; kept: boolean; servers: Update[]}
+
+/** The servers to push to. `trusted` is undefined if the user may not ask which keys they trust. */
 type Target = Audience & {trusted?: TrustedKeys}
-type Options = {all?: boolean; show?: boolean; force?: boolean; 'dry-run'?: boolean}
+
+type PushFlags = {all?: boolean; show?: boolean; force?: boolean; 'dry-run'?: boolean}
+
+/** Instead of a version, `lookUp` returns this if no server has a resolver that stores accounts. */
+const NO_STORING_RESOLVER = 'memory'
+
+const isOnServers = (version: StoredVersion): version is ResolvedAccount =>
+  version !== undefined && version !== NO_STORING_RESOLVER
 
 export default class AuthAccountPush extends ResolverCommand {
   readonly impact = 'writes'
@@ -62,49 +77,113 @@ export default class AuthAccountPush extends ResolverCommand {
   async run() {
     const {args, flags} = await this.parse(AuthAccountPush)
     if (flags.all && args.account !== undefined) throw new UsageError('give an account or --all')
-    const chosen = flags.all
-      ? undefined
-      : await chooseAccount(this.reporter, args.account, flags.operator)
-    const operator = chosen?.operator ?? (await chooseOperator(this.reporter, flags.operator))
-    const accounts = chosen ? [chosen] : listAccounts(operator)
+    const {operator, accounts} = await this.selectAccounts(args.account, flags)
     refuseCopies(operator.name)
 
     this.changes.continueIfStdoutCloses()
-    const audience: Target = await this.findAudience(operator)
-    audience.trusted = await findTrustedKeys(await this.servers())
-    if (!audience.trusted) this.inform('not checked: whether the servers trust the signing key')
-    if (flags.all || flags['dry-run']) return this.pushDiffering(audience, accounts, flags)
+    const audience = await this.findAudience(operator)
+    const target = {...audience, trusted: await findTrustedKeys(await this.servers())}
+    if (!target.trusted) this.inform('not checked: whether the servers trust the signing key')
 
-    const account = accounts[0]!
-    const before = await lookUp(audience, account.claims.sub)
-    if (before && before !== 'memory') await this.confirmReplacement(account, before, flags)
+    if (flags.all || flags['dry-run']) return this.pushDiffering(target, accounts, flags)
+    return this.pushSingle(target, accounts[0]!, flags)
+  }
 
-    const result = await this.pushOne(audience, account, before, flags)
+  /** Returns all accounts of the operator with --all, and otherwise one. */
+  private async selectAccounts(
+    name: string | undefined,
+    flags: {all?: boolean; operator?: string},
+  ) {
+    if (flags.all) {
+      const operator = await chooseOperator(this.reporter, flags.operator)
+      return {operator, accounts: listAccounts(operator)}
+    }
+    const account = await chooseAccount(this.reporter, name, flags.operator)
+    return {operator: account.operator, accounts: [account]}
+  }
+
+  /** Pushes the account even if the servers already have this version. */
+  private async pushSingle(target: Target, account: Account, flags: PushFlags) {
+    const serverVersion = await lookUp(target, account.claims.sub)
+    if (isOnServers(serverVersion)) await this.confirmReplacement(account, serverVersion, flags)
+
+    const result = await this.pushAndReport(target, account, serverVersion, flags)
     checkAccepted([result], result)
     return result
   }
 
-  private async confirmReplacement(account: Account, before: ResolvedAccount, flags: Options) {
-    const warnings = describeTakenBack(account, before)
+  /** Asks if the servers have a newer version, or one that the account was not edited from. */
+  private async confirmReplacement(
+    account: Account,
+    serverVersion: ResolvedAccount,
+    flags: PushFlags,
+  ) {
+    const warnings = describeTakenBack(account, serverVersion)
     for (const warning of warnings) this.warn(warning)
     if (warnings.length > 0) {
-      const lines = describeDifferences(before.claims, account.claims)
+      const lines = describeDifferences(serverVersion.claims, account.claims)
       for (const line of lines) this.inform(`the push changes ${line}`)
     }
 
-    if (isNewer(before, account)) {
+    if (isNewer(serverVersion, account)) {
       await this.changes.confirm(
-        `Replace a newer version of account ${account.name}, issued at ${shownTime(before.claims.iat)}?`,
+        `Replace a newer version of account ${account.name}, issued at ${shownTime(serverVersion.claims.iat)}?`,
         flags,
       )
     } else if (warnings.length > 0) {
       // A script is only warned: its own changes look the same if nsc or git brought them.
       const question = `Replace the servers' version of account ${account.name}?`
-      await this.changes.confirm(question, flags, {kind: choosePushQuestion(account, before)})
+      await this.changes.confirm(question, flags, {
+        kind: choosePushQuestion(account, serverVersion),
+      })
     }
   }
 
-  private async findOthers(audience: Audience, accounts: Account[]) {
+  /** Shows how accounts differ on the servers. Unless it is a dry run, it asks and pushes them. */
+  private async pushDiffering(target: Target, accounts: Account[], flags: PushFlags) {
+    const {differences, differing} = await this.showDifferences(target, accounts, flags)
+    const onlyOnServers = flags.all ? await this.warnOfOnlyOnServers(target, accounts) : undefined
+    const result = {differences, accounts: [] as Pushed[], only_on_servers: onlyOnServers}
+
+    const effect = `${differing.length} of ${counted(accounts.length, 'account')}`
+    if (flags['dry-run']) {
+      return this.changes.preview(`push ${effect}`, result, differing.length > 0)
+    }
+    if (differing.length === 0) this.log('The servers have all accounts as they are in the store')
+    else await this.changes.confirm(`Push ${effect}?`, flags)
+
+    for (const {account, serverVersion} of differing) {
+      result.accounts.push(await this.pushAndReport(target, account, serverVersion, flags))
+    }
+    checkAccepted(result.accounts, result)
+    return result
+  }
+
+  private async showDifferences(target: Target, accounts: Account[], flags: PushFlags) {
+    const differences: {[account: string]: string[]} = {}
+    const differing: {account: Account; serverVersion: StoredVersion}[] = []
+    for (const account of accounts) {
+      const serverVersion = await lookUp(target, account.claims.sub)
+      const distrusting = listDistrusting(account, target.trusted).join(', ')
+      if (distrusting) {
+        this.warn(`the signing key of account ${account.name} is unknown to ${distrusting}`)
+      }
+
+      const lines = comparePushed(account, serverVersion)
+      if (lines.length === 0) continue
+
+      setKey(differences, account.name, lines)
+      differing.push({account, serverVersion})
+      this.changes.show([`Account ${account.name}`, ...lines].join('\n  '), flags)
+      if (isOnServers(serverVersion)) {
+        for (const warning of describeTakenBack(account, serverVersion)) this.warn(warning)
+      }
+    }
+    return {differences, differing}
+  }
+
+  /** Returns the accounts that the store lacks, or undefined if the user may not list them. */
+  private async warnOfOnlyOnServers(audience: Audience, accounts: Account[]) {
     const others = await listOthers(
       audience,
       accounts.map(({claims}) => claims.sub),
@@ -116,68 +195,15 @@ export default class AuthAccountPush extends ResolverCommand {
     return others
   }
 
-  private async pushDiffering(audience: Target, accounts: Account[], flags: Options) {
-    const differences: {[account: string]: string[]} = {}
-    const differing: {account: Account; before: StoredVersion}[] = []
-    for (const account of accounts) {
-      const before = await lookUp(audience, account.claims.sub)
-      const distrusting = listDistrusting(account, audience.trusted).join(', ')
-      if (distrusting) {
-        this.warn(`the signing key of account ${account.name} is unknown to ${distrusting}`)
-      }
-
-      const lines = comparePushed(account, before)
-      if (lines.length === 0) continue
-
-      setKey(differences, account.name, lines)
-      differing.push({account, before})
-      this.changes.show([`Account ${account.name}`, ...lines].join('\n  '), flags)
-      if (before && before !== 'memory') {
-        for (const warning of describeTakenBack(account, before)) this.warn(warning)
-      }
-    }
-
-    const others = flags.all ? await this.findOthers(audience, accounts) : undefined
-    const result = {differences, accounts: [] as Pushed[], only_on_servers: others}
-    const effect = `${differing.length} of ${counted(accounts.length, 'account')}`
-    if (flags['dry-run']) {
-      return this.changes.preview(`push ${effect}`, result, differing.length > 0)
-    }
-    if (differing.length === 0) this.log('The servers have all accounts as they are in the store')
-    else await this.changes.confirm(`Push ${effect}?`, flags)
-
-    for (const {account, before} of differing) {
-      result.accounts.push(await this.pushOne(audience, account, before, flags))
-    }
-    checkAccepted(result.accounts, result)
-    return result
-  }
-
-  private async pushOne(
-    audience: Target,
+  /** Prints the answer of each server. A refusal is returned, and not thrown. */
+  private async pushAndReport(
+    target: Target,
     account: Account,
-    before: StoredVersion,
-    flags: Options,
+    serverVersion: StoredVersion,
+    flags: PushFlags,
   ): Promise<Pushed> {
-    const {name, claims} = account
-    const {names} = audience
-    const kept = before !== 'memory'
-    let updates = await this.send(audience, account, flags)
-    if (flags.all && undoesRevocation(account, before)) {
-      updates = withKeptRevocation(updates, account)
-    }
-
-    // With --all or a newer version, the user has answered a question by now.
-    const isConfirmed = flags.force || flags.all || isNewer(before, account)
-    if (isConfirmed && needsReissue(updates, !flags.all)) {
-      const signed = await reissue(audience, account, updates, before).catch((error) => {
-        updates = withSigningError(updates, error)
-      })
-      if (signed) {
-        this.inform(`signed account ${name} again, because the servers refuse an older JWT`)
-        updates = withLateDeletion(await this.send(audience, signed, flags))
-      }
-    }
+    const firstUpdates = await this.send(target, account, flags)
+    const updates = await this.reissueIfRefused(target, account, serverVersion, firstUpdates, flags)
 
     const failed = updates.filter(({ok}) => !ok)
     for (const {server, ok, message} of updates) {
@@ -185,27 +211,63 @@ export default class AuthAccountPush extends ResolverCommand {
     }
 
     this.log(
-      `\nSuccess ${updates.length - failed.length} Failed ${failed.length} Expected ${names.length}`,
+      `\nSuccess ${updates.length - failed.length} Failed ${failed.length} Expected ${target.names.length}`,
     )
 
+    const kept = serverVersion !== NO_STORING_RESOLVER
     if (!kept) {
       this.inform(
         'no server has a resolver that stores accounts: after a restart, only the accounts in resolver_preload remain',
       )
     }
 
-    return {name, public_key: claims.sub, kept, servers: updates}
+    return {name: account.name, public_key: account.claims.sub, kept, servers: updates}
   }
 
-  private async send(audience: Target, account: Account, flags: Options): Promise<Update[]> {
+  /**
+   * If servers have refused the JWT as too old, and the user has agreed to replace their version,
+   * reissues the account and sends it again.
+   *
+   * @param updates the answers to the first attempt
+   * @returns the final answers. The `with…` functions only replace the messages of refusals.
+   */
+  private async reissueIfRefused(
+    target: Target,
+    account: Account,
+    serverVersion: StoredVersion,
+    updates: Update[],
+    flags: PushFlags,
+  ): Promise<Update[]> {
+    if (flags.all && undoesRevocation(account, serverVersion)) {
+      return withKeptRevocation(updates, account)
+    }
+
+    // With --all or a newer version, the user has answered a question by now.
+    const isConfirmed = flags.force || flags.all || isNewer(serverVersion, account)
+    const mayRestoreDeleted = !flags.all
+    if (!isConfirmed || !needsReissue(updates, mayRestoreDeleted)) return updates
+
+    let reissued: Account
+    try {
+      reissued = await reissue(target, account, updates, serverVersion)
+    } catch (error) {
+      return withSigningError(updates, error)
+    }
+    this.inform(`signed account ${account.name} again, because the servers refuse an older JWT`)
+    return withLateDeletion(await this.send(target, reissued, flags))
+  }
+
+  /** A server that does not trust the signing key counts as failed, even if it reports success. */
+  private async send(target: Target, account: Account, flags: PushFlags): Promise<Update[]> {
     const {name, jwt, claims} = account
     if (flags.show) this.log(`Account JWT for ${name}\n\n${jwt}\n`)
-    this.log(`Updating account ${name} (${claims.sub}) on ${audience.names.length} server(s)\n`)
-    const responses = await push(audience, jwt, claims.sub)
-    return responses.map((update) => checkSigner(update, account, audience.trusted))
+    this.log(`Updating account ${name} (${claims.sub}) on ${target.names.length} server(s)\n`)
+    const responses = await push(target, jwt, claims.sub)
+    return responses.map((update) => checkSigner(update, account, target.trusted))
   }
 }
 
+/** @throws CliError with `result` if updates have failed: exit code 9 for some, and 1 for all */
 function checkAccepted(pushed: Pushed[], result: object): void {
   const updates = pushed.flatMap(({servers}) => servers)
   const failed = updates.filter(({ok}) => !ok)
