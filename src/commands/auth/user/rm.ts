@@ -22,6 +22,19 @@ import {
   userFile,
 } from '#topics/auth/store/store.ts'
 
+/**
+ * The user to remove or revoke, with its public key.
+ *
+ * - `stored`: its file in the store can be read.
+ * - `damaged`: its file cannot be read. `key` is from its credentials in the store, or else empty.
+ * - `key-only`: the command line has the public key to revoke, and there is no file to remove.
+ */
+type Target = {name: string; key: string} & (
+  | {kind: 'stored'; file: string; user: User}
+  | {kind: 'damaged'; file: string}
+  | {kind: 'key-only'}
+)
+
 export default class AuthUserRm extends AccountCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove a user'
@@ -38,52 +51,46 @@ export default class AuthUserRm extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthUserRm)
-    const {user, file, name, key} =
+    const target =
       findTarget(account, args.name, flags.revoke) ??
-      identify(await chooseUser(this.reporter, args, flags.operator))
-    const revoke = shellLine`nats auth account edit ${account.name} --revoke ${key || 'PUBLIC_KEY'}`
-    if (flags.revoke && !key) {
+      toStoredTarget(await chooseUser(this.reporter, args, flags.operator))
+    const {name, key} = target
+    const revokeCommand = shellLine`nats auth account edit ${account.name} --revoke ${key || 'PUBLIC_KEY'}`
+    if (flags.revoke && target.kind === 'damaged' && !key) {
       throw new UsageError(
-        `--revoke: the public key of user ${name} is unknown, because ${file} is damaged`,
-        `remove the user without --revoke, find the key with \`nats auth explain CREDENTIALS\`, then: ${revoke}`,
+        `--revoke: the public key of user ${name} is unknown, because ${target.file} is damaged`,
+        `remove the user without --revoke, find the key with \`nats auth explain CREDENTIALS\`, then: ${revokeCommand}`,
       )
     }
 
-    const result = {
-      name,
-      public_key: key,
-      removed: file !== undefined,
-      revoked: flags.revoke ?? false,
-    }
-
+    const hasFile = target.kind !== 'key-only'
+    const result = {name, public_key: key, removed: hasFile, revoked: flags.revoke ?? false}
     const also = flags.revoke ? ', and revoke it' : ''
-    const effect = file
+    const effect = hasFile
       ? `remove user ${name} of account ${account.name}${also}`
       : `revoke user ${name}`
     if (flags['dry-run']) return this.changes.preview(effect, result)
 
     // Before the question, so that the answer can be to start again with --revoke.
-    if (user) {
-      const claims = copyDeeply(account.claims) as typeof account.claims
-      if (flags.revoke) addRevocation(claims.nats, account, key)
-      announceEdit(this.reporter, compareAccess({before: {...user, account: {...account, claims}}}))
-    } else if (file && !flags.revoke) {
+    if (target.kind === 'stored') {
+      this.warnAboutRemoval(target.user, account, flags)
+    } else if (target.kind === 'damaged' && !flags.revoke) {
       this.warn(
-        `the file of user ${name} is damaged, but its credentials may still work; revoke them, then push the account:\n  ${revoke}`,
+        `the file of user ${name} is damaged, but its credentials may still work; revoke them, then push the account:\n  ${revokeCommand}`,
       )
     }
 
     await this.changes.confirm(
-      file ? `Remove the user ${name} of account ${account.name}?` : `Revoke the user ${name}?`,
+      hasFile ? `Remove the user ${name} of account ${account.name}?` : `Revoke the user ${name}?`,
       flags,
     )
 
     if (flags.revoke) {
       await changeAccount(this.reporter, account, ({nats}) => addRevocation(nats, account, key))
     }
-    if (file) await removeUser({name, file, account})
+    if (hasFile) await removeUser({name, file: target.file, account})
 
-    this.log(file ? `Removed user ${name} of account ${account.name}` : `Revoked user ${name}`)
+    this.log(hasFile ? `Removed user ${name} of account ${account.name}` : `Revoked user ${name}`)
     if (flags.revoke) {
       this.notice(
         `push the revocation to the servers: ${shellLine`nats auth account push ${account.name}`}`,
@@ -92,12 +99,18 @@ export default class AuthUserRm extends AccountCommand {
 
     return result
   }
+
+  /** Warns if the user's credentials will still work, or if it is the user of an auth callout. */
+  private warnAboutRemoval(user: User, account: Account, flags: {revoke?: boolean}): void {
+    const claims = copyDeeply(account.claims) as typeof account.claims
+    if (flags.revoke) addRevocation(claims.nats, account, user.claims.sub)
+    // A change without `after` is a removal.
+    announceEdit(this.reporter, compareAccess({before: {...user, account: {...account, claims}}}))
+  }
 }
 
-/** A damaged file has no `user`, and its `key` may be empty. A key to revoke needs no `file`. */
-type Target = {name: string; key: string; file?: string; user?: User}
-
-const identify = (user: User): Target => ({
+const toStoredTarget = (user: User): Target => ({
+  kind: 'stored',
   user,
   file: user.file,
   name: user.name,
@@ -110,14 +123,14 @@ function findTarget(account: Account, name?: string, revokes = false): Target | 
   const users = listUsers(account, ignoreBroken)
   const user =
     users.find((one) => one.name === name) ?? users.find((one) => one.claims.sub === name)
-  if (user) return identify(user)
-  if (revokes && kindOfKey(name) === 'user') return {name, key: name}
+  if (user) return toStoredTarget(user)
+  if (revokes && kindOfKey(name) === 'user') return {kind: 'key-only', name, key: name}
 
   const file = userFile(account, name)
   const isDamaged =
     !nameProblem(name) && readTextIfExists(file) !== undefined && !findUserInFile(file)
   if (!isDamaged) return undefined
 
-  const copy = findUserInFile(credsFile(account.operator.name, account.name, name))
-  return {name, file, key: copy?.name === name ? copy.sub : ''}
+  const credentials = findUserInFile(credsFile(account.operator.name, account.name, name))
+  return {kind: 'damaged', name, file, key: credentials?.name === name ? credentials.sub : ''}
 }
