@@ -1,8 +1,7 @@
-import {constants, existsSync} from 'node:fs'
-import {access} from 'node:fs/promises'
+import {existsSync} from 'node:fs'
 import {join} from 'node:path'
 import {UsageError} from '#core/base/errors.ts'
-import {quote, quoteForShell, shellLine} from '#core/base/text.ts'
+import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {
   Args,
@@ -15,14 +14,13 @@ import {
 } from '#core/flags/flags.ts'
 import {writePrivateFile} from '#core/os/files.ts'
 import {askChoice, askText} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {basics, type TemplateName, templates} from '#topics/server/templates.ts'
 import {
-  basics,
-  type TemplateName,
-  type TemplateServer,
-  type TemplateServers,
-  templates,
-} from '#topics/server/templates.ts'
+  chooseStoredOperator,
+  chooseTlsFiles,
+  planServers,
+  renderStoredOperator,
+} from '#topics/server-run/generate.ts'
 
 const NAMES = Object.keys(templates) as TemplateName[]
 /** Routes and leaf nodes use higher ports. */
@@ -88,7 +86,7 @@ export default class ServerGenerate extends NatsCommand {
     const folder = args.target ?? (await askText('Folder to write to', 'TARGET', template))
     const {name = 'local'} = flags
     const servers = planServers(templates[template].servers, name, flags)
-    const choices = {name, folder, ...(await certificates(template, flags))}
+    const choices = {name, folder, ...(await chooseTlsFiles(template, flags))}
     if (flags.operator !== undefined && template !== 'operator') {
       throw new UsageError('--operator can only be used with the template "operator"')
     }
@@ -97,11 +95,16 @@ export default class ServerGenerate extends NatsCommand {
       throw new UsageError('--mem-resolver needs --operator')
     }
 
-    const operator = template === 'operator' ? await this.findOperator(flags) : undefined
-    const files =
-      operator === undefined
-        ? await templates[template].create(servers, choices)
-        : await this.configurationFor(operator, servers[0], flags['mem-resolver'])
+    const storedOperator =
+      template === 'operator' ? await chooseStoredOperator(this.reporter, flags) : undefined
+    let files: Record<string, string>
+    if (storedOperator === undefined) {
+      files = await templates[template].create(servers, choices)
+    } else {
+      const [server] = servers
+      const operatorConfig = await renderStoredOperator(this.reporter, storedOperator, flags)
+      files = {[`${server.name}.conf`]: basics(server) + operatorConfig}
+    }
 
     const existing = Object.keys(files).filter((file) => existsSync(join(folder, file)))
     if (existing.length > 0) {
@@ -111,8 +114,13 @@ export default class ServerGenerate extends NatsCommand {
     for (const [file, text] of Object.entries(files)) writePrivateFile(join(folder, file), text)
 
     this.log(`Wrote to ${folder}: ${Object.keys(files).join(', ')}`)
+    this.suggestNextSteps(folder, servers[0].name, files)
+    return {template, folder, files: Object.keys(files)}
+  }
+
+  private suggestNextSteps(folder: string, firstServer: string, files: Record<string, string>) {
     this.notice(
-      `start each server: cd ${quoteForShell(folder)} && nats-server -c ${servers[0].name}.conf`,
+      `start each server: cd ${quoteForShell(folder)} && nats-server -c ${firstServer}.conf`,
     )
 
     if ('issuer.nk' in files) {
@@ -123,107 +131,5 @@ export default class ServerGenerate extends NatsCommand {
     } else if ('app.json' in files) {
       this.notice(`then try: ${shellLine`nats rtt --context ${join(folder, 'app.json')}`}`)
     }
-
-    return {template, folder, files: Object.keys(files)}
   }
-
-  /** Returns undefined for a new operator, whose server would reject the users in the store. */
-  private async findOperator(flags: {operator?: string; force?: boolean}) {
-    if (flags.operator !== undefined) return flags.operator
-
-    const {ignoreBroken, listOperators} = await import('#topics/auth/store/store.ts')
-    const {selectedOperator} = await import('#topics/auth/store/select.ts')
-    const names = listOperators(ignoreBroken).map(({name}) => name)
-    const usual = names.find((name) => name === selectedOperator()) ?? names[0]
-    if (usual === undefined) return undefined
-
-    if (flags.force || !shouldAsk('optional', {needsStderr: true})) {
-      this.notice(
-        `Creating a new operator; to use the one in the store, give --operator ${quoteForShell(usual)}`,
-      )
-      return undefined
-    }
-
-    const choices = [
-      ...names.map((name) => ({name: `${name}, from the store`, value: name})),
-      {name: 'A new one, which does not accept the users in the store', value: ''},
-    ]
-    return (await askChoice('Operator', '--operator', choices, usual)) || undefined
-  }
-
-  private async configurationFor(
-    name: string,
-    server: TemplateServer,
-    isInMemory: boolean,
-  ): Promise<Record<string, string>> {
-    const {chooseOperator} = await import('#topics/auth/store/select.ts')
-    const {listAccounts} = await import('#topics/auth/store/store.ts')
-    const {serverConfig, untrustedAccounts} = await import('#topics/auth/resolver/server-config.ts')
-    const operator = await chooseOperator(this.reporter, name)
-    const accounts = listAccounts(operator)
-    for (const problem of untrustedAccounts(accounts)) this.inform(problem)
-    const config = serverConfig(operator, accounts, isInMemory ? undefined : '"./jwt"')
-    return {[`${server.name}.conf`]: basics(server) + config}
-  }
-}
-
-type Places = {hosts?: string; port?: number}
-
-function planServers(
-  suffixes: [string, ...string[]],
-  name: string,
-  {hosts = '127.0.0.1', port = 4222}: Places,
-): TemplateServers {
-  if (!/^[\w-]+$/.test(name)) {
-    throw new UsageError(`--name: ${quote(name)} is invalid: use only letters, digits, - and _`)
-  }
-
-  const given = hosts.split(',').map((host) => host.trim())
-  const invalid = given.find((host) => !/^[\w.-]+$/.test(host))
-  if (invalid !== undefined) {
-    throw new UsageError(`--hosts: ${quote(invalid)} is not a host name or IPv4 address`)
-  }
-  if (given.length !== 1 && given.length !== suffixes.length) {
-    throw new UsageError(
-      `--hosts: ${given.length} hosts for ${suffixes.length} servers; give one, or one for each`,
-    )
-  }
-
-  const planServer = (suffix: string, i: number): TemplateServer => {
-    const place =
-      given.length === 1 ? {host: hosts.trim(), port: port + i} : {host: given[i]!, port}
-    return {name: name + suffix, ...place}
-  }
-
-  const [first, ...others] = suffixes
-  return [planServer(first, 0), ...others.map((suffix, i) => planServer(suffix, i + 1))]
-}
-
-type Certificates = {cert?: string; key?: string; ca?: string}
-
-async function certificates(
-  template: TemplateName,
-  {cert, key, ca}: Certificates,
-): Promise<Certificates> {
-  if (template !== 'tls') {
-    if (cert ?? key ?? ca) {
-      throw new UsageError('--cert, --key and --ca can only be used with the template "tls"')
-    }
-    return {}
-  }
-
-  const files = {
-    cert: cert ?? (await askText('Certificate of the server', '--cert')),
-    key: key ?? (await askText('Key of that certificate', '--key')),
-    ca,
-  }
-
-  for (const [flag, file] of Object.entries(files)) {
-    if (file === undefined) continue
-    await access(file, constants.R_OK).catch(() => {
-      throw new UsageError(`--${flag}: cannot read the file ${quote(file)}`)
-    })
-  }
-
-  return files
 }
