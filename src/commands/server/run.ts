@@ -1,27 +1,23 @@
 import {once} from 'node:events'
-import {mkdtemp, writeFile} from 'node:fs/promises'
-import {tmpdir} from 'node:os'
-import {join} from 'node:path'
 import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError} from '#core/base/errors.ts'
 import {examples, tcpPortFlag, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import type {Operator} from '#topics/auth/store/store.ts'
-import {checkContexts, type SavedContexts, saveContexts} from '#topics/server-run/contexts.ts'
+import {checkContexts, type SavedContexts, TemporaryContexts} from '#topics/server-run/contexts.ts'
 import {
   describeProcess,
   LaunchCommand,
   launch,
+  type ServerFlags,
   serverFlags,
   showLog,
 } from '#topics/server-run/launch.ts'
-import {guard} from '#topics/server-run/processes.ts'
+import {type Mode, prepareMode} from '#topics/server-run/mode.ts'
 import {MAX_STOP_MS} from '#topics/server-run/start.ts'
-import {SystemUser} from '#topics/server-run/system-user.ts'
 
 /** Allow the servers to stop after a signal. */
 const GRACE_MS = MAX_STOP_MS + 2000
-/** Logged many times a second while a member is down, which would hide the report of its restart. */
+/** Logged many times a second while a member is down, which hides the report of its restart. */
 const ROUTE_ERROR = 'Error trying to connect to route'
 const NO_SYSTEM_USER =
   'For `nats server` commands, add --context NAME: before 2.10, this server has no system user without it'
@@ -69,80 +65,100 @@ export default class ServerRun extends LaunchCommand<
   ]
   static override goClient: GoCompatibility = {exitsZeroAfterSignal: true}
 
+  /** Before the start and during the stop, the log of the servers is only shown with --trace. */
+  private areServersRunning = false
+
   /** Printed once clients can connect. */
   async run() {
     const {flags} = await this.parse(ServerRun)
-    const {context} = flags
+    const {config, context} = flags
     this.interruption.grace = GRACE_MS
 
     // Check everything before a server is installed or started.
     const operator =
       flags.operator === undefined ? undefined : await findOperator(this.reporter, flags.operator)
-    if (context !== undefined) checkContexts(context, flags.config === undefined)
+    if (context !== undefined) checkContexts(context, config === undefined)
     const files = await this.readFiles(flags)
+
     const binary = await this.obtainServer(flags)
-    let isRunning = false
-    const isProblem = (line: string) =>
-      /\[(WRN|ERR|FTL)\]/.test(line) && !(flags.cluster && line.includes(ROUTE_ERROR))
-    const onLog = showLog(this.reporter, (line) => flags.trace || (isRunning && isProblem(line)))
     const interrupt = this.changes.abortIfStdoutCloses(this.interrupt)
-    const config = operator ? await createOperatorConfig(operator) : flags.config
+    const mode = await prepareMode(binary, {operator, config, context})
+    const launched = await this.launchUnlessInterrupted(binary, mode, flags, interrupt)
+    if (!launched) return
 
-    const system = config === undefined ? await SystemUser.createFor(binary, context) : undefined
-    const restartsByDefault = flags.cluster !== undefined
-    const options = {
-      signal: interrupt,
-      onLog,
-      restartsByDefault,
-      reporter: this.reporter,
-      ...system?.serverOptions,
-    }
-    const servers = await launch(binary, {...flags, config}, options).catch((error) => {
-      if (!interrupt.aborted) throw error
-    })
-    if (!servers) return
-
-    let saved: SavedContexts | undefined
-    const {currentSelection, removeTemporaryContexts} = await import(
-      '#core/connection/context-store/write.ts'
-    )
-
-    const selection = currentSelection()
+    const {url, servers} = launched
+    const {systemUser} = mode
+    const contexts = new TemporaryContexts()
     try {
-      isRunning = true
-      await system?.start(servers.servers, this.reporter)
-      const {url} = servers
-      const target = files && this.targetOf(servers, interrupt)
+      this.areServersRunning = true
+      await systemUser?.start(servers, this.reporter)
+      const target = files && this.targetOf(launched, interrupt)
       if (target) await files.apply(target, (line) => this.notice(line))
-      if (context !== undefined) saved = await saveContexts(context, url, system?.login.password)
+      if (context !== undefined) await contexts.save(context, url, systemUser?.login.password)
 
-      if (saved?.system_context) {
-        this.notice(`context ${context} selected; system account context: ${saved.system_context}`)
-      }
-
-      if (operator) this.notice(`accepting users of operator ${flags.operator}`)
-      if (restartsByDefault || flags['restart-delay'] !== undefined) {
-        for (const server of servers.servers) this.notice(describeProcess(server))
-      }
-
-      if (!system && config === undefined) this.notice(NO_SYSTEM_USER)
-      this.notice(`Ready for clients in another terminal. Stop with Ctrl+C; ${servers.storage}`)
+      this.reportReady(launched, mode, contexts.names, flags)
       this.log(url)
-      this.emit({url, servers: servers.servers.map(serverRecord), binary, ...saved})
+      this.emit({url, servers: servers.map(serverRecord), binary, ...contexts.names})
       if (interrupt.aborted) return
 
       if (target) files.follow(target, (line) => this.notice(line))
-      await untilInterrupted(servers, interrupt)
+      await untilInterrupted(launched, interrupt)
     } finally {
-      isRunning = false
-      if (saved) await removeTemporaryContexts(Object.values(saved), selection)
+      this.areServersRunning = false
+      await contexts.remove()
       await files?.stop()
-      await system?.stop()
-      await servers.stop()
+      await systemUser?.stop()
+      await launched.stop()
     }
+  }
+
+  /** Returns undefined if the start fails after an interrupt. */
+  private async launchUnlessInterrupted(
+    binary: string,
+    mode: Mode,
+    flags: RunFlags,
+    interrupt: AbortSignal,
+  ): Promise<Launched | undefined> {
+    const isProblem = (line: string) =>
+      /\[(WRN|ERR|FTL)\]/.test(line) && !(flags.cluster && line.includes(ROUTE_ERROR))
+    const isShown = (line: string) => flags.trace || (this.areServersRunning && isProblem(line))
+    const options = {
+      signal: interrupt,
+      onLog: showLog(this.reporter, isShown),
+      restartsByDefault: flags.cluster !== undefined,
+      reporter: this.reporter,
+      ...mode.systemUser?.serverOptions,
+    }
+
+    try {
+      return await launch(binary, {...flags, config: mode.configFile}, options)
+    } catch (error) {
+      if (interrupt.aborted) return undefined
+      throw error
+    }
+  }
+
+  private reportReady(
+    launched: Launched,
+    mode: Mode,
+    contexts: SavedContexts | undefined,
+    flags: RunFlags,
+  ): void {
+    if (contexts?.system_context) {
+      this.notice(
+        `context ${contexts.context} selected; system account context: ${contexts.system_context}`,
+      )
+    }
+    if (mode.kind === 'operator') this.notice(`accepting users of operator ${flags.operator}`)
+    if (flags.cluster !== undefined || flags['restart-delay'] !== undefined) {
+      for (const server of launched.servers) this.notice(describeProcess(server))
+    }
+    if (mode.kind === 'no-system-user') this.notice(NO_SYSTEM_USER)
+    this.notice(`Ready for clients in another terminal. Stop with Ctrl+C; ${launched.storage}`)
   }
 }
 
+type RunFlags = ServerFlags & {port?: number; operator?: string; trace: boolean}
 type Launched = Awaited<ReturnType<typeof launch>>
 
 /** @throws CliError if a server ends first, and is not restarted */
@@ -156,22 +172,6 @@ async function untilInterrupted({supervisors}: Launched, interrupt: AbortSignal)
 
 const findOperator = async (reporter: Reporter, name: string) =>
   (await import('#topics/auth/store/select.ts')).chooseOperator(reporter, name)
-
-/** Writes a configuration for the users of an operator, which is removed when this program ends. */
-async function createOperatorConfig(operator: Operator): Promise<string> {
-  const {listAccounts} = await import('#topics/auth/store/store.ts')
-  const {serverConfig} = await import('#topics/auth/resolver/server-config.ts')
-  const folder = await mkdtemp(join(tmpdir(), 'nats-operator-'))
-  guard({folder})
-
-  const file = join(folder, 'server.conf')
-  // Each server has a TMPDIR of its own. It parses the value of a variable, so that needs quotes.
-  await writeFile(
-    file,
-    `host: 127.0.0.1\n${serverConfig(operator, listAccounts(operator), '$QUOTED_TMPDIR')}`,
-  )
-  return file
-}
 
 function serverRecord({name, url, port, httpUrl, pid}: Launched['servers'][number]) {
   return {name, url, port, http_url: httpUrl, pid}

@@ -1,7 +1,12 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Context, emptyContext} from '#core/connection/context-store/context.ts'
 import {contextExists, readContext} from '#core/connection/context-store/store.ts'
-import {selectContext, updateContext} from '#core/connection/context-store/write.ts'
+import {
+  currentSelection,
+  removeTemporaryContexts,
+  selectContext,
+  updateContext,
+} from '#core/connection/context-store/write.ts'
 
 /** Descriptions of saved contexts. Others are not overwritten. */
 const SERVER = 'Server of nats server run'
@@ -20,7 +25,7 @@ function checkOwn(name: string, description: string, saved: Context | undefined)
 }
 
 /**
- * Checks whether `saveContexts` can save its contexts.
+ * Checks whether `TemporaryContexts` can save its contexts.
  *
  * @throws UsageError for an invalid name; as checkOwn
  */
@@ -32,26 +37,34 @@ export function checkContexts(context: string, hasSystemAccount: boolean): void 
   if (hasSystemAccount) check(`${context}-sys`, SYSTEM_ACCOUNT)
 }
 
-/**
- * Saves and selects a context, and saves another for the system account if it has a password.
- *
- * @returns their names
- */
-export async function saveContexts(
-  context: string,
-  url: string,
-  password?: string,
-): Promise<SavedContexts> {
-  const save = (name: string, description: string, settings: object) =>
-    updateContext(name, (saved) => {
-      checkOwn(name, description, saved)
-      return {...(saved ?? {...emptyContext, description}), ...settings}
-    })
-  await save(context, SERVER, {url})
-  await selectContext(context)
-  if (password === undefined) return {context}
+/** The contexts of --context, which exist until the servers stop. */
+export class TemporaryContexts {
+  /** Undefined until `save` has saved them. */
+  names: SavedContexts | undefined
+  private readonly earlierSelection = currentSelection()
 
-  const systemContext = `${context}-sys`
-  await save(systemContext, SYSTEM_ACCOUNT, {url, user: 'sys', password})
-  return {context, system_context: systemContext}
+  /** Saves and selects a context, and saves another for the system account if it has a password. */
+  async save(context: string, url: string, password?: string): Promise<void> {
+    await saveContext(context, SERVER, {url})
+    await selectContext(context)
+    if (password === undefined) {
+      this.names = {context}
+      return
+    }
+
+    const systemContext = `${context}-sys`
+    await saveContext(systemContext, SYSTEM_ACCOUNT, {url, user: 'sys', password})
+    this.names = {context, system_context: systemContext}
+  }
+
+  /** Removes the saved contexts, and restores the earlier selection if one of them is selected. */
+  async remove(): Promise<void> {
+    if (this.names) await removeTemporaryContexts(Object.values(this.names), this.earlierSelection)
+  }
 }
+
+const saveContext = (name: string, description: string, settings: object) =>
+  updateContext(name, (saved) => {
+    checkOwn(name, description, saved)
+    return {...(saved ?? {...emptyContext, description}), ...settings}
+  })

@@ -27,7 +27,7 @@ const RESTART_DELAY_MS = 2000
 /** A leader places no replica on a server before it has its statistics. No monitoring page shows that. */
 const STATISTICS_MS = 1000
 
-type ServerFlags = Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, 'json'>
+export type ServerFlags = Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, 'json'>
 
 type LaunchOptions = Pick<
   ServerOptions,

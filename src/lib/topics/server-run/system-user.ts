@@ -5,7 +5,7 @@ import {describeError} from '#core/base/errors.ts'
 import {type RunLogin, runLoginFile} from '#core/connection/login/local-login.ts'
 import {makeFolder, replaceFile} from '#core/os/files.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {AnyLogin} from './any-login.ts'
+import type {AnyLogin} from './any-login.ts'
 import {guard} from './processes.ts'
 import type {LocalServer} from './start.ts'
 
@@ -15,19 +15,10 @@ export class SystemUser {
   private readonly anyLogin?: AnyLogin
   private readonly saved: {file: string; release(): void}[] = []
 
-  private constructor(user: string, anyLogin?: AnyLogin) {
+  /** @param anyLogin admits unknown logins, which the servers refuse without it */
+  constructor(user: string, anyLogin?: AnyLogin) {
     this.login = {user, password: randomUUID()}
     this.anyLogin = anyLogin
-  }
-
-  /**
-   * Without --context, the servers must accept every login, also one with the common name `sys`.
-   * Returns undefined if they are too old to do that and have a user.
-   */
-  static async createFor(binary: string, context?: string): Promise<SystemUser | undefined> {
-    if (context !== undefined) return new SystemUser('sys')
-    const anyLogin = await AnyLogin.createFor(binary)
-    return anyLogin && new SystemUser('nats-server-run', anyLogin)
   }
 
   get serverOptions() {
