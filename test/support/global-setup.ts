@@ -2,7 +2,7 @@ import {existsSync, mkdtempSync, realpathSync, rmSync, statfsSync} from 'node:fs
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {TestProject} from 'vitest/node'
-import {guard} from '#topics/server-run/processes.ts'
+import {cleanUpAtExit} from '#topics/server-run/processes.ts'
 import {isolateEnvironment, readDownloadSettings, type Variables} from './environment.ts'
 
 declare module 'vitest' {
@@ -31,7 +31,7 @@ function temporaryBase(): string {
 export default function setup({provide, config}: TestProject): () => void {
   // On macOS, the path leads through a link, which a command does not see in its current folder.
   const folder = mkdtempSync(join(realpathSync(temporaryBase()), 'nats-'))
-  const watch = guard({folder})
+  const cleanup = cleanUpAtExit({folder})
   provide('folder', folder)
   provide('update', config.snapshotOptions.updateSnapshot === 'all')
   provide('downloads', readDownloadSettings())
@@ -40,6 +40,6 @@ export default function setup({provide, config}: TestProject): () => void {
   return () => {
     restoreEnvironment()
     rmSync(folder, {recursive: true, force: true, maxRetries: 3})
-    watch.release()
+    cleanup.release()
   }
 }

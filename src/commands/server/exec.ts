@@ -54,43 +54,51 @@ export default class ServerExec extends LaunchCommand {
     const {args, flags} = await this.parse(ServerExec)
     if (!args.command[0]) throw new UsageError('the argument COMMAND is empty')
 
-    const files = await this.readFiles(flags)
+    const filesToApply = await this.readFilesToApply(flags)
     const binary = await this.obtainServer(flags)
     const onLog = showLog(this.reporter, () => flags.trace)
     const hasSystemUser = flags.config === undefined && !flags['no-system-account']
     const systemPassword = hasSystemUser ? randomUUID() : undefined
     const anyLogin = hasSystemUser ? await AnyLogin.createFor(binary) : undefined
     const calloutIssuer = anyLogin?.publicKey
-    let done = false
-    const reporter = this.reporter.filter(() => !done)
-    const options = {onLog, systemPassword, calloutIssuer, restartsByDefault: true, reporter}
-    const servers = await launch(binary, {...flags, port: flags.port ?? 0}, options)
-    for (const {ended} of servers.supervisors) ended.then((text) => reporter.inform(text))
+    // A server that ends or restarts during the cleanup is not reported.
+    let isCleaningUp = false
+    const serverReporter = this.reporter.filter(() => !isCleaningUp)
+    const options = {
+      onLog,
+      systemPassword,
+      calloutIssuer,
+      restartsByDefault: true,
+      reporter: serverReporter,
+    }
+    const launched = await launch(binary, {...flags, port: flags.port ?? 0}, options)
+    for (const {ended} of launched.supervisors) ended.then((text) => serverReporter.inform(text))
 
     // In the usual case, a script with one server, stderr has only the output of the command.
     if (flags.cluster || flags['restart-delay'] !== undefined || isErrorTerminal()) {
-      for (const server of servers.servers) this.notice(describeProcess(server))
+      for (const server of launched.servers) this.notice(describeProcess(server))
     }
 
     try {
+      // Without a password there is no `anyLogin` either, and this login is not used.
       const login = {user: 'sys', password: systemPassword!}
       await Promise.all(
-        servers.servers.map(({url}) => anyLogin?.serve(url, login, 'nats server exec')),
+        launched.servers.map(({url}) => anyLogin?.serve(url, login, 'nats server exec')),
       )
-      if (files) {
-        const target = this.targetOf(servers)
-        await files.apply(target, () => {})
-        files.follow(target, (line) => this.notice(line))
+      if (filesToApply) {
+        const target = this.resolveApplyTarget(launched)
+        await filesToApply.apply(target, () => {})
+        filesToApply.follow(target, (line) => this.notice(line))
       }
 
       const run = (env: NodeJS.ProcessEnv) =>
         runCommand(args.command, env, (pass) => this.interruption.passTo(pass))
-      throw new PassedOnExit(await withExecEnvironment(servers, systemPassword, run))
+      throw new PassedOnExit(await withExecEnvironment(launched, systemPassword, run))
     } finally {
-      done = true
-      await files?.stop()
+      isCleaningUp = true
+      await filesToApply?.stop()
       await anyLogin?.close()
-      await servers.stop()
+      await launched.stop()
     }
   }
 }

@@ -78,7 +78,7 @@ export default class ServerRun extends LaunchCommand<
     const operator =
       flags.operator === undefined ? undefined : await findOperator(this.reporter, flags.operator)
     if (context !== undefined) checkContexts(context, config === undefined)
-    const files = await this.readFiles(flags)
+    const files = await this.readFilesToApply(flags)
 
     const binary = await this.obtainServer(flags)
     const interrupt = this.changes.abortIfStdoutCloses(this.interrupt)
@@ -92,7 +92,7 @@ export default class ServerRun extends LaunchCommand<
     try {
       this.areServersRunning = true
       await systemUser?.start(servers, this.reporter)
-      const target = files && this.targetOf(launched, interrupt)
+      const target = files && this.resolveApplyTarget(launched, interrupt)
       if (target) await files.apply(target, (line) => this.notice(line))
       if (context !== undefined) await contexts.save(context, url, systemUser?.login.password)
 
@@ -154,7 +154,7 @@ export default class ServerRun extends LaunchCommand<
       for (const server of launched.servers) this.notice(describeProcess(server))
     }
     if (mode.kind === 'no-system-user') this.notice(NO_SYSTEM_USER)
-    this.notice(`Ready for clients in another terminal. Stop with Ctrl+C; ${launched.storage}`)
+    this.notice(`Ready for clients in another terminal. Stop with Ctrl+C; ${launched.dataNotice}`)
   }
 }
 

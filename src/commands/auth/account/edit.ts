@@ -59,7 +59,8 @@ Permissions are the defaults for users that have none of their own. With --callo
 
   async run() {
     const {flags, account} = await this.parseAccount(AuthAccountEdit)
-    const keys: KeyPair[] = []
+    // --callout-xkey can add a key to this list during the change, which then saves it.
+    const newKeys: KeyPair[] = []
 
     const changed = await changeAccount(
       this.reporter,
@@ -71,9 +72,9 @@ Permissions are the defaults for users that have none of their own. With --callo
         if (flags['no-tags']) Object.assign(nats, withTags(nats.tags, [], flags['no-tags']))
         applyDefaultPermissions(nats, flags)
         applyRevocationFlags(nats, account, flags)
-        applyCalloutFlags(nats, account, flags, keys)
+        applyCalloutFlags(nats, account, flags, newKeys)
       },
-      keys,
+      newKeys,
       flags['clear-permissions'] ? account.claims.sub : undefined,
     )
 

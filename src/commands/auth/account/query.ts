@@ -32,12 +32,14 @@ export default class AuthAccountQuery extends ResolverCommand {
     this.checkOutputFile(args.output)
     const audience = await this.findAudience()
     const {operator} = flags
-    const wanted =
+    // With --save, --operator says where to save the account, which the store may not have yet.
+    // Otherwise it says where to look up the public key for the name.
+    const nameOrKey =
       operator === undefined || flags.save
         ? args.account
         : (await chooseAccount(this.reporter, args.account, operator)).claims.sub
 
-    const {jwt, claims} = await query(audience, wanted)
+    const {jwt, claims} = await query(audience, nameOrKey)
     if (args.output !== undefined) writeNew(args.output, jwt, flags.force)
 
     if (!isStdout(args.output)) this.log(renderAccountClaims(claims.name ?? claims.sub, claims))

@@ -60,25 +60,25 @@ export default class AuthUserAdd extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthUserAdd)
     this.checkOutputFile(flags.credential)
-    const role = flags.key === undefined ? undefined : findRole(account, flags.key)
-    if (role?.template && isLimiting(flags)) {
+    // A signing key with a template is a role, which sets all limits of its users.
+    const signingKey = flags.key === undefined ? undefined : findRole(account, flags.key)
+    if (signingKey?.template && isLimiting(flags)) {
       throw new UsageError(
-        `the role ${role.role} sets the permissions, so no other permission flag is allowed`,
+        `the role ${signingKey.role} sets the permissions, so no other permission flag is allowed`,
         'leave out --key, or the other flags',
       )
     }
     if (flags.credential !== undefined) refuseExisting(flags.credential, flags.force)
-    // Also without a terminal: access to all subjects is not a default to assume.
-    const asked = role || flags.defaults || isLimiting(flags) ? {} : await askSubjects()
-    const limits = role?.template ? {} : {...NO_LIMITS, payload: MAX_PAYLOAD}
-    if (!role?.template) applyUserFlags(limits, {...flags, ...asked})
+    const asked = signingKey || flags.defaults || isLimiting(flags) ? {} : await askSubjects()
+    const limits = signingKey?.template ? {} : {...NO_LIMITS, payload: MAX_PAYLOAD}
+    if (!signingKey?.template) applyUserFlags(limits, {...flags, ...asked})
 
     const user = await createUser(
       this.reporter,
       account,
       args.name,
       {...limits, ...withTags([], flags.tags)},
-      role?.key,
+      signingKey?.key,
     )
     if (flags.credential !== undefined) {
       await this.changes.showReplacement(compareCredentials(flags.credential, user))
@@ -93,6 +93,7 @@ export default class AuthUserAdd extends AccountCommand {
   }
 }
 
+/** @throws UsageError without a terminal, because access to all subjects is not a safe default */
 async function askSubjects() {
   const split = (answer: string) => answer.split(/\s+/).filter(Boolean)
   const check = checkWith((answer) =>

@@ -10,10 +10,10 @@ import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 class ClusterNotFormed extends CliError {}
 
 /**
- * A leader of version 2.10 may never discover the last member until all restart, so each attempt
- * gets this much more time.
+ * The first attempt waits this long for the cluster to form, the second twice as long, and so on. A
+ * leader of version 2.10 may never discover the last member until all servers restart.
  */
-const FORMING_MS = 5000
+const FORMING_MS_PER_ATTEMPT = 5000
 const MAX_ATTEMPTS = 5
 
 export type ClusterOptions = ServerOptions & {
@@ -56,7 +56,7 @@ export async function startCluster(
 
     try {
       if (started.length < size) throw failure.signal.reason
-      await clusterFormed(started, attempt * FORMING_MS, options.signal)
+      await waitUntilFormed(started, attempt * FORMING_MS_PER_ATTEMPT, options.signal)
       await delay(options.pause ?? 0, options.signal)
       return started
     } catch (error) {
@@ -81,7 +81,9 @@ export const nameMember = (index: number, base = DEFAULT_NAME): string => `${bas
 
 async function memberOptions(size: number, {findPorts, ...options}: ClusterOptions) {
   const routes = (await (findPorts ?? freePorts)(size)).map((port) => `nats://127.0.0.1:${port}`)
-  const others = (await findPorts?.(2 * size)) ?? []
+  // A client port and an HTTP port for each member. Without `findPorts`, the list is empty, and
+  // the port 0 lets the system choose.
+  const sparePorts = (await findPorts?.(2 * size)) ?? []
   const base = options.name ?? DEFAULT_NAME
   return routes.map((route, index) => {
     const name = nameMember(index, base)
@@ -89,8 +91,8 @@ async function memberOptions(size: number, {findPorts, ...options}: ClusterOptio
       ...options,
       name,
       jetstream: true,
-      port: index === 0 ? options.port : (others.pop() ?? 0),
-      httpPort: (index === 0 ? options.httpPort : undefined) ?? others.pop() ?? 0,
+      port: index === 0 ? options.port : (sparePorts.pop() ?? 0),
+      httpPort: (index === 0 ? options.httpPort : undefined) ?? sparePorts.pop() ?? 0,
       storeDir: options.storeDir && join(options.storeDir, name),
       args: [
         '--cluster_name',
@@ -118,7 +120,7 @@ type JetStreamState = {
 }
 type Routing = {routes?: number; cluster?: {pool_size?: number}}
 
-async function clusterFormed(
+async function waitUntilFormed(
   servers: ClusterServer[],
   within: number,
   signal?: AbortSignal,
@@ -132,7 +134,7 @@ async function clusterFormed(
 }
 
 async function hasLeader(servers: ClusterServer[]): Promise<boolean> {
-  const states = await ask<JetStreamState>(servers, 'jsz')
+  const states = await fetchPages<JetStreamState>(servers, 'jsz')
   return states.some(({meta_cluster: group}, i) => {
     const present = group?.replicas?.filter(({current, offline}) => current && !offline) ?? []
     return group?.leader === servers[i]!.name && present.length === servers.length - 1
@@ -144,7 +146,7 @@ async function hasLeader(servers: ClusterServer[]): Promise<boolean> {
  * both connections.
  */
 async function isRouted(servers: ClusterServer[]): Promise<boolean> {
-  const states = await ask<Routing>(servers, 'varz')
+  const states = await fetchPages<Routing>(servers, 'varz')
   return states.every(({routes = 0, cluster}) => {
     // Since 2.10, servers have a pool of connections to each other, and another for the system
     // account.
@@ -153,10 +155,8 @@ async function isRouted(servers: ClusterServer[]): Promise<boolean> {
   })
 }
 
-/**
- * Requests a page for monitoring from all servers. That of a server that does not respond is empty.
- */
-const ask = <Page>(servers: ClusterServer[], page: string): Promise<Page[]> =>
+/** Requests a monitoring page from each server. If a request fails, its page is `{}`. */
+const fetchPages = <Page>(servers: ClusterServer[], page: string): Promise<Page[]> =>
   Promise.all(
     servers.map(async ({httpUrl}) => {
       const response = await fetch(`${httpUrl}/${page}`).catch(() => undefined)

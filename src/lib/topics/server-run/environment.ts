@@ -7,7 +7,7 @@ import {KEPT_CONTEXT_VARIABLE} from '#core/connection/context-store/store.ts'
 import {textSettings} from '#core/connection/settings/settings.ts'
 import {replaceFile} from '#core/os/files.ts'
 import {configFolder} from '#core/os/platform.ts'
-import {guard} from './processes.ts'
+import {cleanUpAtExit} from './processes.ts'
 import type {Supervisor} from './supervise.ts'
 
 const LOGIN = ['user', 'password', 'token', 'creds', 'nkey', 'jwt', 'seed'] as const
@@ -54,7 +54,7 @@ export async function withExecEnvironment<T>(
   run: (env: NodeJS.ProcessEnv) => Promise<T>,
 ): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'nats-exec-'))
-  const watch = guard({folder})
+  const cleanup = cleanUpAtExit({folder})
   try {
     const session: ExecSession = {
       configFolder: configFolder(),
@@ -79,7 +79,7 @@ export async function withExecEnvironment<T>(
   } finally {
     for (const server of started.supervisors) server.onChange = undefined
     await rm(folder, {recursive: true, force: true})
-    watch.release()
+    cleanup.release()
   }
 }
 

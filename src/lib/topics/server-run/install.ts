@@ -9,7 +9,7 @@ import {renameFile} from '#core/os/platform.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {fetchPackage, type Suite} from './apt.ts'
 import {BINARY, cacheFolder, findCached, matchesVersion, serverVersion} from './find.ts'
-import {guard} from './processes.ts'
+import {cleanUpAtExit} from './processes.ts'
 import {fetchRelease, releasesUrl} from './release.ts'
 
 type InstallOptions = {
@@ -47,7 +47,7 @@ export async function installServer(options: InstallOptions): Promise<Installed>
   await mkdir(cache, {recursive: true})
 
   const folder = await mkdtemp(join(cache, '.install-'))
-  const watch = guard({folder})
+  const cleanup = cleanUpAtExit({folder})
   try {
     const failures: CliError[] = []
     for (const source of sources(options)) {
@@ -71,7 +71,7 @@ export async function installServer(options: InstallOptions): Promise<Installed>
     )
   } finally {
     await rm(folder, {recursive: true, force: true, maxRetries: 3})
-    watch.release()
+    cleanup.release()
   }
 }
 

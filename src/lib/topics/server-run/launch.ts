@@ -24,7 +24,10 @@ import {chooseStore} from './store.ts'
 import {type RestartPolicy, Supervisor} from './supervise.ts'
 
 const RESTART_DELAY_MS = 2000
-/** A leader places no replica on a server before it has its statistics. No monitoring page shows that. */
+/**
+ * The wait after a cluster has formed. A leader places no replica on a server before it has the
+ * statistics of that server, and no monitoring page shows when it has them.
+ */
 const STATISTICS_MS = 1000
 
 export type ServerFlags = Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, 'json'>
@@ -39,14 +42,18 @@ type LaunchOptions = Pick<
   reporter: Reporter
 }
 
-/** @throws UsageError for an unusable folder; CliError if it is in use, or a server does not start */
+/**
+ * Starts a server or a cluster as the flags say, with a supervisor for each server.
+ *
+ * @throws UsageError for an unusable folder; CliError if it is in use, or a server does not start
+ */
 export async function launch(
   binary: string,
   flags: ServerFlags & {port?: number},
-  {restartsByDefault, reporter, ...more}: LaunchOptions,
+  {restartsByDefault, reporter, ...serverOptions}: LaunchOptions,
 ) {
   const {config, cluster, apply, 'store-dir': storeDir} = flags
-  // A configuration file has its own folder for the data.
+  // --apply needs JetStream, but with --config the file decides that.
   const jetstream = flags.jetstream || (apply !== undefined && config === undefined)
 
   // A configuration may contain a name.
@@ -55,8 +62,8 @@ export async function launch(
 
   const {port, 'http-port': httpPort} = flags
   const given = {binary, port, httpPort, name, config, jetstream, storeDir}
-  const {storage, ...store} = await chooseStore({...given, cluster}, reporter)
-  const options = {...given, ...store, ...more}
+  const {dataNotice, ...store} = await chooseStore({...given, cluster}, reporter)
+  const options = {...given, ...store, ...serverOptions}
   const servers = cluster
     ? await startCluster(cluster, {...options, pause: STATISTICS_MS})
     : [{...(await startServer(options)), name}]
@@ -68,7 +75,7 @@ export async function launch(
     /** Separated by commas. */
     url: servers.map(({url}) => url).join(','),
     isConfigured: config !== undefined,
-    storage,
+    dataNotice,
     /** As they were first started. */
     servers,
     supervisors,
@@ -159,11 +166,11 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
   }
 
   /**
-   * Reads the files of --apply.
+   * Reads the files of --apply. Returns undefined without that flag.
    *
    * @throws as FollowedFiles.read
    */
-  protected async readFiles(flags: {
+  protected async readFilesToApply(flags: {
     apply?: string[]
     cluster?: number
     config?: string
@@ -179,10 +186,13 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
   }
 
   /**
-   * How to connect to a server that this command started: with the flags and the variables that it
-   * may need, but not with a context.
+   * How --apply connects to the servers that this command started: with the flags and the variables
+   * that they may need, but not with a context.
    */
-  protected targetOf(started: {url: string; isConfigured: boolean}, interrupt?: AbortSignal) {
+  protected resolveApplyTarget(
+    started: {url: string; isConfigured: boolean},
+    interrupt?: AbortSignal,
+  ) {
     const {url} = started
     const settings = resolveSettings(
       {...this.globals, server: url},

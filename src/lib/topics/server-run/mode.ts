@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {Operator} from '#topics/auth/store/store.ts'
 import {AnyLogin} from './any-login.ts'
-import {guard} from './processes.ts'
+import {cleanUpAtExit} from './processes.ts'
 import {SystemUser} from './system-user.ts'
 
 /**
@@ -41,7 +41,7 @@ async function writeOperatorConfig(operator: Operator): Promise<string> {
   const {listAccounts} = await import('#topics/auth/store/store.ts')
   const {serverConfig} = await import('#topics/auth/resolver/server-config.ts')
   const folder = await mkdtemp(join(tmpdir(), 'nats-operator-'))
-  guard({folder})
+  cleanUpAtExit({folder})
 
   // `startServer` sets this variable to the temporary folder of each server. The path is quoted,
   // because the server parses the value of a variable.

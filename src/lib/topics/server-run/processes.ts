@@ -17,9 +17,12 @@ const SCRIPT =
  * program is killed.
  *
  * @param child a process started with the options of `backgroundSpawnOptions`
- * @returns a function that ends the guard, without changing the process and the folder
+ * @param folder can also be a file
+ * @returns `release`, which cancels this, and leaves the process and the folder as they are
  */
-export function guard({child, folder}: {child?: ChildProcess; folder?: string}): {release(): void} {
+export function cleanUpAtExit({child, folder}: {child?: ChildProcess; folder?: string}): {
+  release(): void
+} {
   if (isWindows) {
     const end = () => {
       child?.kill()
@@ -45,7 +48,7 @@ export function guard({child, folder}: {child?: ChildProcess; folder?: string}):
     },
   )
 
-  // If the guard cannot start, continue without it.
+  // If the shell cannot start, continue without it.
   shell.on('error', () => {})
   shell.stdin?.on('error', () => {})
   shell.unref()
@@ -67,7 +70,7 @@ export async function runTool(command: string, args: string[], cwd?: string): Pr
     env: {...process.env, LC_ALL: 'C', DEBIAN_FRONTEND: 'noninteractive'},
   })
 
-  const watch = guard({child})
+  const cleanup = cleanUpAtExit({child})
   const outputs = Promise.all([text(child.stdout), text(child.stderr)])
   outputs.catch(() => {})
 
@@ -85,7 +88,7 @@ export async function runTool(command: string, args: string[], cwd?: string): Pr
       `${command} ${code === null ? `was killed by ${signal}` : `failed: ${reason(stderr)}`}`,
     )
   } finally {
-    watch.release()
+    cleanup.release()
   }
 }
 

@@ -53,12 +53,12 @@ async function releaseVersion(
 }
 
 async function findLatest(url: string, {timeout, ...network}: Network): Promise<string> {
-  const late = new AbortController()
-  const cancel = setDeadline(timeout, () => late.abort())
-  const response = await sendHttpRequest(url, {...network, signal: late.signal})
+  const timedOut = new AbortController()
+  const cancel = setDeadline(timeout, () => timedOut.abort())
+  const response = await sendHttpRequest(url, {...network, signal: timedOut.signal})
     .finally(cancel)
     .catch((error) => {
-      throw unreachable(url, error, late.signal, timeout)
+      throw unreachable(url, error, timedOut.signal, timeout)
     })
   response.destroy()
   if ((response.statusCode ?? 0) >= 400) throw refused(url, response)
@@ -81,7 +81,7 @@ export async function fetchRelease(
   const version = await releaseVersion(base, wanted, network)
   const name = `nats-server-v${version}-${system()}`
   const release = `${base}/download/v${version}`
-  const sums = await withRetries(() => text(body(`${release}/SHA256SUMS`, network)), network)
+  const sums = await withRetries(() => text(fetchChunks(`${release}/SHA256SUMS`, network)), network)
   const published = parseChecksums(sums)
 
   // Some releases for Windows only have a zip file.
@@ -124,6 +124,7 @@ export function system(platform: string = SYSTEM, arch: string = process.arch): 
   return `${systems[platform] ?? platform}-${machines[arch] ?? arch}`
 }
 
+/** Saves a URL in a file, and returns its SHA-256 checksum. */
 async function download(url: string, file: string, network: Network): Promise<string> {
   const hash = createHash('sha256')
   const digest = async function* (chunks: AsyncIterable<Uint8Array>) {
@@ -132,15 +133,18 @@ async function download(url: string, file: string, network: Network): Promise<st
       yield chunk
     }
   }
-  await pipeline(body(url, network), digest, createWriteStream(file))
+  await pipeline(fetchChunks(url, network), digest, createWriteStream(file))
   return hash.digest('hex')
 }
 
-/** Downloads a URL in chunks. */
-async function* body(url: string, {timeout, ...network}: Network): AsyncGenerator<Uint8Array> {
+/** The timeout starts again with each chunk. */
+async function* fetchChunks(
+  url: string,
+  {timeout, ...network}: Network,
+): AsyncGenerator<Uint8Array> {
   const stall = new AbortController()
-  const watch = () => setDeadline(timeout, () => stall.abort())
-  let cancel = watch()
+  const startDeadline = () => setDeadline(timeout, () => stall.abort())
+  let cancel = startDeadline()
   try {
     const response = await followUrl(url, {...network, signal: stall.signal})
     if (response.statusCode === 404) throw new NotFoundError(`${url} does not exist`)
@@ -148,7 +152,7 @@ async function* body(url: string, {timeout, ...network}: Network): AsyncGenerato
 
     for await (const chunk of response) {
       cancel()
-      cancel = watch()
+      cancel = startDeadline()
       yield chunk
     }
   } catch (error) {
@@ -175,12 +179,17 @@ function refused(url: string, {statusCode = 0, statusMessage = ''}: IncomingMess
   return new Failure(`${maskServerUrls(url)} answers ${status}`, {exitCode: ExitCode.Unreachable})
 }
 
-function unreachable(url: string, error: unknown, late: AbortSignal, timeout: number): CliError {
+function unreachable(
+  url: string,
+  error: unknown,
+  timedOut: AbortSignal,
+  timeout: number,
+): CliError {
   if (error instanceof CliError) return error
   const {message, code} = error as NodeJS.ErrnoException
   const options = {exitCode: ExitCode.Unreachable, cause: error}
   const shown = maskServerUrls(url)
-  if (late.aborted) return new CliError(`${shown}: no data for ${timeout / 1000} s`, options)
+  if (timedOut.aborted) return new CliError(`${shown}: no data for ${timeout / 1000} s`, options)
   if (code === 'ECONNRESET') {
     return new TemporaryFailure(`${shown}: the connection was lost`, options)
   }

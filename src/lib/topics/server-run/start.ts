@@ -9,7 +9,7 @@ import {poll} from '#core/base/retry.ts'
 import {backgroundSpawnOptions} from '#core/os/platform.ts'
 import {renderText} from './config-file.ts'
 import {renderInclude, type StoreSetting} from './configured-store.ts'
-import {guard} from './processes.ts'
+import {cleanUpAtExit} from './processes.ts'
 
 export type ServerOptions = {
   binary: string
@@ -27,12 +27,12 @@ export type ServerOptions = {
   systemPassword?: string
   /** Another name for that user. */
   systemUser?: string
-  /** With that: the public key of an auth callout for the clients that send a login. */
+  /** With `systemPassword`: the public key of an auth callout for clients that send a login. */
   calloutIssuer?: string
   jetstream?: boolean
   /** Folder for JetStream data (default: a temporary folder, removed with the server). */
   storeDir?: string
-  /** That of the configuration file, if it has one. */
+  /** Where the configuration file names a folder for JetStream data, if it does. */
   storeSetting?: StoreSetting
   args?: string[]
   /** Receives each line of the log, and the server's name. */
@@ -48,7 +48,7 @@ export type LocalServer = {
   pid: number
   /** The last megabytes of the log. */
   log(): string
-  /** Resolves when the process ends, to the reason. */
+  /** Resolves when the process ends, to a phrase such as `was killed by SIGKILL`. */
   ended: Promise<string>
   /** How the process has ended. */
   exit(): ServerExit
@@ -72,7 +72,7 @@ type Ports = {nats?: string[]; monitoring?: string[]; websocket?: string[]}
 const MAX_START_MS = 60_000
 /** A server is killed if it takes longer to stop. */
 export const MAX_STOP_MS = 10_000
-const MAX_LOG = 4 << 20
+const MAX_LOG_LENGTH = 4 << 20
 
 /**
  * Starts nats-server and waits until clients can connect. Without a configuration it listens on the
@@ -84,7 +84,7 @@ export async function startServer(options: ServerOptions): Promise<LocalServer> 
   options.signal?.throwIfAborted()
   const folder = await mkdtemp(join(tmpdir(), 'nats-server-'))
   if (options.systemPassword !== undefined) {
-    await writeFile(systemConfig(folder), renderSystemConfig(options), {mode: 0o600})
+    await writeFile(systemConfigFile(folder), renderSystemConfig(options), {mode: 0o600})
   }
 
   try {
@@ -126,10 +126,12 @@ async function startProcess(options: ServerOptions, folder: string): Promise<Loc
     const [error] = (await once(child, 'error').catch((thrown) => [thrown])) as [
       NodeJS.ErrnoException,
     ]
-    throw isOutOfFiles(error) ? error : failure(options, `could not be run: ${error.message}`, '')
+    throw isOutOfFiles(error)
+      ? error
+      : startError(options, `could not be run: ${error.message}`, '')
   }
 
-  const watch = guard({child, folder})
+  const cleanup = cleanUpAtExit({child, folder})
   const log = collectLog(child, (line) => options.onLog?.(line, options.name))
   const ended = new Promise<string>((resolve) => {
     child.on('error', () => {})
@@ -138,14 +140,14 @@ async function startProcess(options: ServerOptions, folder: string): Promise<Loc
     )
   })
 
-  let gone = false
+  let hasEnded = false
   ended.then(() => {
-    gone = true
-    watch.release()
+    hasEnded = true
+    cleanup.release()
   })
 
   const kill = async (signal: 'SIGTERM' | 'SIGKILL') => {
-    if (gone) return
+    if (hasEnded) return
 
     child.kill(signal)
     const force = setTimeout(() => child.kill('SIGKILL'), MAX_STOP_MS)
@@ -155,8 +157,8 @@ async function startProcess(options: ServerOptions, folder: string): Promise<Loc
 
   try {
     const ports = await Promise.race([
-      readPorts(folder, () => gone, options.signal),
-      ended.then((how) => Promise.reject(failure(options, how, log()))),
+      waitForPorts(folder, () => hasEnded, options.signal),
+      ended.then((how) => Promise.reject(startError(options, how, log()))),
     ])
     const url = ports.nats![0]!
     const httpUrl = ports.monitoring?.[0]
@@ -199,20 +201,21 @@ async function overrideStore({config, storeDir, storeSetting}: ServerOptions, fo
   if (!config || !storeDir || !storeSetting) return config
 
   const file = join(folder, 'store.conf')
-  const text = `${renderInclude(config, folder)}\n${storeSetting.replace(storeDir)}\n`
+  const text = `${renderInclude(config, folder)}\n${storeSetting.renderOverride(storeDir)}\n`
   await writeFile(file, text, {mode: 0o600})
   return file
 }
 
-const systemConfig = (folder: string) => join(folder, 'system.conf')
+const systemConfigFile = (folder: string) => join(folder, 'system.conf')
 
 function serverArguments(options: ServerOptions, folder: string): string[] {
   const args = ['--ports_file_dir', folder]
+  // The server takes -1 for a free port.
   const port = (number: number) => String(number === 0 ? -1 : number)
   if (options.config === undefined) args.push('--addr', '127.0.0.1')
   else args.push('--config', options.config)
 
-  if (options.systemPassword !== undefined) args.push('--config', systemConfig(folder))
+  if (options.systemPassword !== undefined) args.push('--config', systemConfigFile(folder))
   if (options.port !== undefined) args.push('--port', port(options.port))
   if (options.httpPort !== undefined) args.push('--http_port', port(options.httpPort))
   if (options.name !== undefined) args.push('--server_name', options.name)
@@ -231,9 +234,10 @@ async function removePortsFiles(folder: string): Promise<void> {
   await Promise.all(files.map((name) => rm(join(folder, name), {force: true})))
 }
 
-async function readPorts(
+/** Waits until the server has written its ports to a file, which means that it is ready. */
+async function waitForPorts(
   folder: string,
-  gone: () => boolean,
+  hasEnded: () => boolean,
   signal?: AbortSignal,
 ): Promise<Ports> {
   const read = async (): Promise<Ports | undefined> => {
@@ -243,43 +247,47 @@ async function readPorts(
     return text.trimEnd().endsWith('}') ? (parsePlainJson(text) as Ports) : undefined
   }
 
-  const until = (ports: Ports | undefined) => ports !== undefined || gone()
+  const until = (ports: Ports | undefined) => ports !== undefined || hasEnded()
   const ports = await poll(read, {timeout: MAX_START_MS, interval: 10, until, signal})
-  if (ports && !gone()) return ports
+  if (ports && !hasEnded()) return ports
   throw new CliError(`nats-server was not ready within ${MAX_START_MS / 1000} seconds`)
 }
 
+/** Passes each line to `onLog`, and returns a function that gives the end of the log. */
 function collectLog(child: ChildProcess, onLog: (line: string) => void): () => string {
-  let kept = ''
+  let tail = ''
   for (const stream of [child.stdout!, child.stderr!]) {
     let partial = ''
     stream.setEncoding('utf8').on('data', (text: string) => {
-      kept = (kept + text).slice(-MAX_LOG)
+      tail = (tail + text).slice(-MAX_LOG_LENGTH)
       const lines = (partial + text).split('\n')
       partial = lines.pop()!
       for (const line of lines) onLog(line)
     })
   }
-  return () => kept
+  return () => tail
 }
 
-function failure(
+/** The error for a server that did not start, with the errors from its log, or its last lines. */
+function startError(
   {binary, config, port, httpPort}: ServerOptions,
   how: string,
   log: string,
 ): CliError {
   const lines = log.trim().split('\n')
   const reasons = lines.filter((line) => /\[(FTL|ERR)\]|^nats-server: /.test(line))
-  const said = reasons.length ? reasons : lines.slice(-3)
-  const why = said.map((line) => line.replace(/^.*?\[(FTL|ERR)\] |^nats-server: /, '')).join('; ')
+  const quotedLines = reasons.length ? reasons : lines.slice(-3)
+  const why = quotedLines
+    .map((line) => line.replace(/^.*?\[(FTL|ERR)\] |^nats-server: /, ''))
+    .join('; ')
   const what = config === undefined ? binary : `${binary} with ${config}`
-  const taken = /address already in use/.test(log)
+  const isPortTaken = /address already in use/.test(log)
   return new CliError(`${what} ${how}${why && `: ${why}`}`, {
-    hint: taken ? takenHint(port, httpPort) : undefined,
+    hint: isPortTaken ? suggestOtherPort(port, httpPort) : undefined,
   })
 }
 
-function takenHint(port?: number, httpPort?: number): string {
+function suggestOtherPort(port?: number, httpPort?: number): string {
   const named = [port !== undefined && '--port', httpPort !== undefined && '--http-port']
     .filter(Boolean)
     .join(' or ')

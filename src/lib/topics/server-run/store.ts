@@ -13,47 +13,49 @@ type Request = Pick<ServerOptions, 'binary' | 'config' | 'jetstream' | 'name' | 
   cluster?: number
 }
 
+/** `storeDir` is undefined if the servers use a temporary folder, or read it from their file. */
 type Store = Pick<ServerOptions, 'storeDir' | 'storeSetting'> & {
-  /** What becomes of the data when the servers stop. */
-  storage: string
+  /** Tells the user what becomes of the data. It follows the words `Stop with Ctrl+C; `. */
+  dataNotice: string
 }
 
 /**
- * Chooses the folder for JetStream data: --store-dir, that of the configuration, or a temporary one.
+ * Chooses the folder for JetStream data: --store-dir, the configured one, or a temporary one.
  *
  * @throws CliError (8) if a running server uses it
  */
 export async function chooseStore(request: Request, reporter: Reporter): Promise<Store> {
-  const {config, cluster, jetstream, storeDir: given} = request
+  const {config, cluster, jetstream, storeDir: flagFolder} = request
   const configured = readStore(config, reporter)
   const storeSetting = configured?.setting
   const isEnabled = jetstream || cluster || configured?.isEnabled
-  const storeDir = given ?? (isEnabled ? storeSetting?.folder : undefined)
+  const chosenFolder = flagFolder ?? (isEnabled ? storeSetting?.folder : undefined)
 
-  if (storeDir) {
-    await refuseUsed(storeDir, request, reporter)
-    if (given === undefined) {
+  if (chosenFolder) {
+    await refuseUsed(chosenFolder, request, reporter)
+    if (flagFolder === undefined) {
       reporter.inform(
-        `Using the JetStream data in ${resolve(storeDir)}, the store_dir of ${config}: changes are permanent (--store-dir FOLDER uses another)`,
+        `Using the JetStream data in ${resolve(chosenFolder)}, the store_dir of ${config}: changes are permanent (--store-dir FOLDER uses another)`,
       )
     }
-    // A single server takes the folder from the file, and whether JetStream is on.
-    const passed = cluster ? storeDir : given
-    return {storeDir: passed, storeSetting, storage: `the data is kept in ${storeDir}`}
+    // A single server reads the folder from its file. Members of a cluster each get a subfolder.
+    const storeDir = cluster ? chosenFolder : flagFolder
+    return {storeDir, storeSetting, dataNotice: `the data is kept in ${chosenFolder}`}
   }
 
   if (isEnabled) {
-    return {storeSetting, storage: 'the data is then deleted (--store-dir FOLDER keeps it)'}
+    return {storeSetting, dataNotice: 'the data is then deleted (--store-dir FOLDER keeps it)'}
   }
-  if (!configured) return {storage: `the data is kept only if ${config} sets store_dir`}
-  return {storage: 'no data is kept (streams and buckets need --jetstream)'}
+  if (!configured) return {dataNotice: `the data is kept only if ${config} sets store_dir`}
+  return {dataNotice: 'no data is kept (streams and buckets need --jetstream)'}
 }
 
 /** @returns undefined if the file is not understood */
 function readStore(config: string | undefined, reporter: Reporter): ConfiguredStore | undefined {
   if (config === undefined) return {isEnabled: false}
 
-  // For the server, these are its temporary folder.
+  // The server gets its temporary folder in these variables. With empty values, a `store_dir` that
+  // refers to them counts as no folder.
   const env = {...process.env, TMPDIR: '', TMP: ''}
   try {
     return readConfiguredStore(config, {env, locate: (path) => path})

@@ -2,7 +2,7 @@ import {describeError} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {guard} from './processes.ts'
+import {cleanUpAtExit} from './processes.ts'
 import type {LocalServer, ServerExit} from './start.ts'
 
 export type RestartPolicy = {
@@ -73,7 +73,7 @@ export class Supervisor {
     while (!signal.aborted) {
       const how = await this.server.ended
       if (signal.aborted) break
-      this.folderGuard = guard({folder: this.server.folder})
+      this.folderGuard = cleanUpAtExit({folder: this.server.folder})
       this.onChange?.()
 
       const exit = this.server.exit()

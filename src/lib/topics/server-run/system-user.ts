@@ -6,14 +6,15 @@ import {type RunLogin, runLoginFile} from '#core/connection/login/local-login.ts
 import {makeFolder, replaceFile} from '#core/os/files.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {AnyLogin} from './any-login.ts'
-import {guard} from './processes.ts'
+import {cleanUpAtExit} from './processes.ts'
 import type {LocalServer} from './start.ts'
 
 /** The user of the system account that `server run` adds to servers without a configuration. */
 export class SystemUser {
   readonly login: {user: string; password: string}
   private readonly anyLogin?: AnyLogin
-  private readonly saved: {file: string; release(): void}[] = []
+  /** The files with the login. Each is removed when this program ends, unless it is released. */
+  private readonly loginFiles: {file: string; release(): void}[] = []
 
   /** @param anyLogin admits unknown logins, which the servers refuse without it */
   constructor(user: string, anyLogin?: AnyLogin) {
@@ -48,11 +49,11 @@ export class SystemUser {
     const login: RunLogin = {...this.login, pid: process.pid}
     makeFolder(dirname(file), 0o700)
     replaceFile(file, JSON.stringify(login))
-    this.saved.push({file, ...guard({folder: file})})
+    this.loginFiles.push({file, ...cleanUpAtExit({folder: file})})
   }
 
   async stop(): Promise<void> {
-    for (const {file, release} of this.saved) {
+    for (const {file, release} of this.loginFiles) {
       release()
       rmSync(file, {force: true})
     }

@@ -44,6 +44,7 @@ export default class AuthAccountKeysEdit extends AccountCommand {
       this.reporter,
       account,
       (claims) => {
+        // This is the object inside `claims`, so that changes to it are saved.
         const role = listRoles({...account, claims}).find((one) => one.key === key)
         if (!role) {
           throw new UsageError(
