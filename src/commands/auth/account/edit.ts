@@ -61,6 +61,8 @@ Permissions are the defaults for users that have none of their own. With --callo
     const {flags, account} = await this.parseAccount(AuthAccountEdit)
     // --callout-xkey can add a key to this list during the change, which then saves it.
     const newKeys: KeyPair[] = []
+    // The user has asked for the access that --clear-permissions grants, so it gets no warning.
+    const clearedKey = flags['clear-permissions'] ? account.claims.sub : undefined
 
     const changed = await changeAccount(
       this.reporter,
@@ -75,7 +77,7 @@ Permissions are the defaults for users that have none of their own. With --callo
         applyCalloutFlags(nats, account, flags, newKeys)
       },
       newKeys,
-      flags['clear-permissions'] ? account.claims.sub : undefined,
+      clearedKey,
     )
 
     this.log(renderAccount(changed))

@@ -39,6 +39,8 @@ export default class AuthAccountKeysEdit extends AccountCommand {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysEdit)
     const {key} = findRole(account, args.role)
     const users = listUsers(account).filter(({claims}) => claims.iss === key)
+    // The user has asked for the access that --clear-permissions grants, so it gets no warning.
+    const clearedKey = flags['clear-permissions'] ? key : undefined
 
     const changed = await changeAccount(
       this.reporter,
@@ -54,11 +56,12 @@ export default class AuthAccountKeysEdit extends AccountCommand {
 
         if (flags.description !== undefined) role.description = flags.description || undefined
         if (flags['clear-permissions']) Object.assign(role.template, NO_PERMISSIONS)
-        applyUserFlags(role.template, flags, true)
+        const isRole = true
+        applyUserFlags(role.template, flags, isRole)
         for (const user of users) checkRoleTags(role, user.claims.nats.tags, claims.nats.tags)
       },
       [],
-      flags['clear-permissions'] ? key : undefined,
+      clearedKey,
     )
 
     const role = listRoles(changed).find((one) => one.key === key)!
