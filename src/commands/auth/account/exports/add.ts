@@ -1,5 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {checkSubject} from '#core/message/subject.ts'
 import {changeAccount} from '#topics/auth/change/change.ts'
 import {
   applyExportFlags,
@@ -57,7 +58,8 @@ export default class AuthAccountExportsAdd extends AccountCommand {
       type: flags.service ? 'service' : 'stream',
     }
     if (flags.responses !== undefined) exported.response_type = RESPONSES[flags.responses]
-    withExport([], exported)
+    // The flags refer to the subject, so an invalid one is reported first.
+    checkSubject(exported.subject, 'SUBJECT', {wildcards: true})
     applyExportFlags(exported, flags)
 
     await changeAccount(this.reporter, account, ({nats}) => {
