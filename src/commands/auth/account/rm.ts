@@ -39,7 +39,8 @@ export default class AuthAccountRm extends ResolverCommand {
     const seeds = describeKeptSeeds(listAccountKeys(account))
     const importers = listImporters(account, listAccounts(operator))
     if (importers.length > 0) {
-      this.warn(`${name} has exports that ${joinWithAnd(importers)} imports`)
+      const verb = importers.length === 1 ? 'imports' : 'import'
+      this.warn(`${name} has exports that ${joinWithAnd(importers)} ${verb}`)
     }
 
     const audience = flags.push ? await this.findAudience(operator) : undefined
