@@ -79,7 +79,10 @@ export default class AuthInit extends NatsCommand {
     if (isStdout(output)) this.notice(summary)
     else this.log(summary)
 
-    if (existing && setup.created.some(({kind}) => kind === 'Accounts')) {
+    const isAppAccountNew = setup.created.some(
+      (part) => part.kind === 'Accounts' && part.name === flags.account,
+    )
+    if (existing && isAppAccountNew) {
       this.notice(
         `running servers do not know account ${flags.account} yet: ${shellLine`nats auth account push ${flags.account}`}`,
       )
