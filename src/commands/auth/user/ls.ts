@@ -1,6 +1,7 @@
 import {examples, Flags} from '#core/flags/flags.ts'
 import {formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
+import {withRoleLimits} from '#topics/auth/access/applied.ts'
 import {restricts} from '#topics/auth/account/user-limits.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
 import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
@@ -23,7 +24,7 @@ export default class AuthUserLs extends AccountCommand {
 
     const result = listUsers(account, ({message}) => void this.inform(message)).map((user) => {
       const role = findUserRole(user)
-      const {pub, sub, subs = 0} = role?.template ?? user.claims.nats
+      const {pub, sub, subs = 0} = role?.template ? withRoleLimits(role.template) : user.claims.nats
       return {
         name: user.name,
         subject: user.claims.sub,
