@@ -308,6 +308,24 @@ describe('--context', () => {
     expect((await command.done).code).toBe(0)
   })
 
+  test('is removed if the context for the system account cannot be saved', async () => {
+    const home = temporaryFolder()
+    await nats('context add mine --server nats://mine.example', {home})
+    await nats('context select mine', {home})
+    // The name is taken after the check, while the server starts.
+    const folder = join(home, '.config', 'nats')
+    const binary = join(home, 'nats-server')
+    const takeName = `echo {} >'${join(folder, 'context', 'lab-sys.json')}'`
+    await writeFile(binary, `#!/bin/sh\n${takeName}\nexec '${env.NATS_SERVER_BIN}' "$@"\n`, {
+      mode: 0o755,
+    })
+
+    const options = {env: {NATS_SERVER_BIN: binary}, home}
+    await nats.fails('server run --port 0 --context lab', 8, 'context "lab-sys" exists', options)
+    expect((await nats('context ls --names', {home})).stdout).toBe('lab-sys\nmine\n')
+    expect(await readFile(join(folder, 'context.txt'), 'utf8')).toBe('mine')
+  })
+
   test('does not replace a context of the user', async () => {
     const home = temporaryFolder()
     const folder = join(home, '.config', 'nats', 'context')

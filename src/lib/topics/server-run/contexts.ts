@@ -39,18 +39,16 @@ export function checkContexts(context: string, hasSystemAccount: boolean): void 
 
 /** The contexts of --context, which exist until the servers stop. */
 export class TemporaryContexts {
-  /** Undefined until `save` has saved them. */
+  /** The contexts that are saved so far, also if `save` has failed. */
   names: SavedContexts | undefined
   private readonly earlierSelection = currentSelection()
 
   /** Saves and selects a context, and saves another for the system account if it has a password. */
   async save(context: string, url: string, password?: string): Promise<void> {
     await saveContext(context, SERVER, {url})
+    this.names = {context}
     await selectContext(context)
-    if (password === undefined) {
-      this.names = {context}
-      return
-    }
+    if (password === undefined) return
 
     const systemContext = `${context}-sys`
     await saveContext(systemContext, SYSTEM_ACCOUNT, {url, user: 'sys', password})
