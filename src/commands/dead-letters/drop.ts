@@ -5,14 +5,14 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkDeletable} from '#core/jetstream/loss/remove.ts'
 import {counted} from '#core/output/human.ts'
 import {type Letter, messageKey} from '#topics/dead-letters/letters.ts'
-import {isStored, type LetterWithMessage} from '#topics/dead-letters/messages.ts'
+import {type LetterWithMessage, mayBeStored} from '#topics/dead-letters/messages.ts'
 import type {LetterOrigin} from '#topics/dead-letters/origin.ts'
 import {stoppedAfter} from '#topics/dead-letters/problems.ts'
 import {
-  checkAgain,
   GRACE_MS,
   type RemovalTarget,
   removeMessages,
+  rereadAfterConfirmation,
   toLetterTarget,
 } from '#topics/dead-letters/remove.ts'
 import {
@@ -24,8 +24,14 @@ import {
   selector,
 } from '#topics/dead-letters/select.ts'
 
-/** A dead letter to delete, with the stream of its message if that is deleted, too. */
-type Item = {letter: Letter; origin?: LetterOrigin; held?: RemovalTarget}
+/** A dead letter to delete. */
+type Item = {
+  letter: Letter
+  /** The stream of its message. It is set only if the message is to be deleted, too. */
+  origin?: LetterOrigin
+  /** Where the message is now, if a replay has moved it out of that stream. */
+  held?: RemovalTarget
+}
 type Dropped = {
   planned: number
   deleted: number
@@ -109,14 +115,14 @@ export default class DeadLettersDrop extends NatsCommand {
     }
 
     const announcement = await this.changes.confirmLoss(change, flags)
-    const exists = await checkAgain(api, origins, stores)
-    const left = items.filter(({letter}) => exists(letter))
+    const letterExists = await rereadAfterConfirmation(api, origins, stores)
+    const left = items.filter(({letter}) => letterExists(letter))
 
     this.interruption.grace = GRACE_MS
     const {interrupt} = this
 
     // Messages are deleted first: after a failure, the remaining dead letters show what is left to
-    // do.
+    // do. So an error of the first step skips the second, and becomes its error.
     const messages = await removeMessages(toMessageTargets(left), announcement, interrupt)
     const letters = await removeMessages(
       toLetterTargets(api, left),
@@ -140,7 +146,7 @@ export default class DeadLettersDrop extends NatsCommand {
 
 /** @throws CliError for a message that may still be stored, but cannot be deleted now */
 function checkReachable({letter: {stream, sequence}, problem}: LetterWithMessage): void {
-  if (problem === undefined || !isStored(problem)) return
+  if (problem === undefined || !mayBeStored(problem)) return
   throw new CliError(`message ${sequence} of ${stream} cannot be deleted: ${problem}`, {
     hint: 'nothing was changed; without --messages, only dead letters are deleted',
   })

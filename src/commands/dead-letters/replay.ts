@@ -7,7 +7,7 @@ import {counted} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {HELD_STREAM} from '#topics/dead-letters/held.ts'
 import {countEach, stoppedAfter} from '#topics/dead-letters/problems.ts'
-import {checkAgain, GRACE_MS} from '#topics/dead-letters/remove.ts'
+import {GRACE_MS, rereadAfterConfirmation} from '#topics/dead-letters/remove.ts'
 import {
   type Missing,
   type OriginalMessage,
@@ -20,15 +20,15 @@ import {
   planReplay,
 } from '#topics/dead-letters/replay/plan.ts'
 import {performReplay, type Replayed} from '#topics/dead-letters/replay/publish.ts'
-import {addPublished} from '#topics/dead-letters/replay/published.ts'
+import {recoverPublishedOriginals} from '#topics/dead-letters/replay/published.ts'
 import {
   checkAllReplayed,
+  createUnpublishedError,
   describeEffect,
   describeOriginals,
   describeOthers,
   describePossiblyFinished,
   describeReplay,
-  describeSkipped,
   describeUnresolved,
   listProblems,
   listRefused,
@@ -82,11 +82,11 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
 
     const api = await this.jetstream()
     const selected = await select(api)
-    const hasStores = selected.stores.length > 1
+    const hasSeveralStores = selected.stores.length > 1
     checkDeletable(selected.stores.map(({config}) => config))
 
     const read = await readOriginals(selected.read())
-    const {originals, missing} = await addPublished(api, read, this.reporter)
+    const {originals, missing} = await recoverPublishedOriginals(api, read, this.reporter)
     let plan = await planReplay(api, originals, {all: selected.all, to, reporter: this.reporter})
     if (originals.length + missing.length === 0) {
       const result = toResult(plan, missing)
@@ -95,12 +95,12 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
       return result
     }
 
-    this.announcePlan(plan, missing, hasStores)
-    const isChange = plan.copies.length + plan.earlier.length > 0
+    this.announcePlan(plan, missing, hasSeveralStores)
+    const isChange = plan.copies.length + plan.earlierCopies.length > 0
     if (flags['dry-run']) {
       const effect = `publish ${describeReplay(plan, to)}`
       const planned = toResult(plan, missing)
-      const failure = describeSkipped(plan, missing, 0, {...planned, dry_run: true})
+      const failure = createUnpublishedError(plan, missing, 0, {...planned, dry_run: true})
       if (!failure) return this.changes.preview(effect, planned, isChange)
 
       this.log(`Would ${effect}`)
@@ -112,6 +112,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     const origins = [...originals, ...listDeleted(plan)].map(({config}) => config.name)
     const streams = [...stores, ...origins, HELD_STREAM]
     const change = {effect: `publish ${description}`, question: `Publish ${description}?`, streams}
+    // Without a change there is nothing to ask, but `performReplay` needs an announcement.
     const announcement = await (isChange
       ? this.changes.confirmLoss(change, flags)
       : this.changes.confirmLossIfAny(change, flags))
@@ -127,40 +128,43 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     })
 
     const result = toResult(plan, missing, replayed)
-    this.report(plan, replayed, hasStores, result)
+    this.report(plan, replayed, hasSeveralStores, result)
     checkAllReplayed(plan, replayed, missing, result)
     decoder?.finish(result)
     return result
   }
 
-  private announcePlan(plan: Plan, missing: Missing[], hasStores: boolean): void {
+  private announcePlan(plan: Plan, missing: Missing[], hasSeveralStores: boolean): void {
     for (const [problem, count] of countEach(listProblems(missing))) {
       this.notice(`Skipping ${counted(count, 'message')}: ${problem}`)
     }
 
-    if (plan.earlier.length > 0) {
+    if (plan.earlierCopies.length > 0) {
       this.notice(
-        `Skipping ${counted(plan.earlier.length, 'message')}: published by an earlier run`,
+        `Skipping ${counted(plan.earlierCopies.length, 'message')}: published by an earlier run`,
       )
     }
 
-    for (const line of [...describeUnresolved(listRefused(plan), hasStores), ...plan.warnings]) {
+    for (const line of [
+      ...describeUnresolved(listRefused(plan), hasSeveralStores),
+      ...plan.warnings,
+    ]) {
       this.inform(line)
     }
 
     const possiblyFinished = describePossiblyFinished(plan)
     if (possiblyFinished) this.notice(possiblyFinished)
 
-    if (plan.inTheWay.length > 0) {
+    if (plan.originalsToHold.length > 0) {
       this.notice(
-        `To make room for the copies, ${describeOriginals(plan.inTheWay)} must move to stream ${HELD_STREAM} first`,
+        `To make room for the copies, ${describeOriginals(plan.originalsToHold)} must move to stream ${HELD_STREAM} first`,
       )
     }
   }
 
   /** Says what the question would have said. */
   private announceEffects(plan: Plan, to: string | undefined): void {
-    if (plan.others.length > 0 && to === undefined) {
+    if (plan.otherConsumers.length > 0 && to === undefined) {
       this.notice(`The copies are ${describeOthers(plan, to)}`)
     }
     for (const loss of plan.losses) {
@@ -179,12 +183,12 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     selected: Selected,
     to?: string,
   ) {
-    const exists = await checkAgain(
+    const letterExists = await rereadAfterConfirmation(
       api,
       new Set(originals.map(({origin}) => origin)),
       selected.stores,
     )
-    const left = originals.filter(({letters}) => letters.some(exists))
+    const left = originals.filter(({letters}) => letters.some(letterExists))
     const resolved = originals.length - left.length
     if (resolved > 0) {
       this.notice(`Skipping ${counted(resolved, 'message')}: replayed or dropped meanwhile`)
@@ -192,7 +196,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
 
     // The first plan has printed the warnings.
     const plan = await planReplay(api, left, {
-      all: selected.all.filter(exists),
+      all: selected.all.filter(letterExists),
       to,
       reporter: SILENT,
     })
@@ -201,16 +205,18 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
   }
 
   /** @throws CliError if the replay has stopped half-way */
-  private report(plan: Plan, replayed: Replayed, hasStores: boolean, result: object): void {
-    const {published, deleted, letters, unresolved, stopped} = replayed
-    for (const line of describeUnresolved(unresolved, hasStores)) this.inform(line)
+  private report(plan: Plan, replayed: Replayed, hasSeveralStores: boolean, result: object): void {
+    const {published, deletedOriginals, deletedLetters, unresolved, stopped} = replayed
+    for (const line of describeUnresolved(unresolved, hasSeveralStores)) this.inform(line)
     warnOfLeftovers(replayed, this.reporter)
 
     if (!stopped) this.notice(`Published ${counted(published, 'message')} again`)
-    if (deleted.size > 0) {
-      this.changes.logDeletionToStderr(`Deleted ${describeOriginals([...deleted])}`)
+    if (deletedOriginals.size > 0) {
+      this.changes.logDeletionToStderr(`Deleted ${describeOriginals([...deletedOriginals])}`)
     }
-    if (letters > 0) this.changes.logDeletionToStderr(`Deleted ${counted(letters, 'dead letter')}`)
+    if (deletedLetters > 0) {
+      this.changes.logDeletionToStderr(`Deleted ${counted(deletedLetters, 'dead letter')}`)
+    }
     if (stopped) {
       throw stoppedAfter(
         [{done: published, planned: plan.copies.length, noun: 'message'}],

@@ -30,11 +30,13 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
     // The selector evaluates --expression, because it applies to the dead letter, not only to its
     // message.
     const printing = await this.codecs.printing({...flags, expression: undefined}, 'stored')
-    const selecting = printing.decoder?.isOnlyHinting ? undefined : printing.decoder
-    const select = selector({...flags, ...args}, selecting, this.reporter)
+    // A decoder that only suggests --decode decodes nothing, so the expression must not get it.
+    const expressionDecoder = printing.decoder?.isOnlyHinting ? undefined : printing.decoder
+    const select = selector({...flags, ...args}, expressionDecoder, this.reporter)
     const selected = await select(await this.jetstream())
 
     const {decoder, form, format} = printing
+    // The writer needs no stream name, because each message is passed with its own.
     const writer = new MessageWriter('', printing)
     const {output} = writer
 
@@ -47,6 +49,8 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
         continue
       }
 
+      // With --raw or a --format template, stdout has only messages. A letter is then shown on
+      // stderr, and only if its message is missing.
       if (form === 'text' && !format) output.writeText(`${renderLetter(letter, problem)}\n\n`)
       else if (!message) this.inform(renderLetter(letter, problem))
 

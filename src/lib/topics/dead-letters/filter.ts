@@ -6,7 +6,7 @@ import {BOOLEAN, NUMBER, TEXT, TIME, type ValueType} from '#core/expression/type
 import {checkSubject, matcher} from '#core/message/subject.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Letter} from './letters.ts'
-import {isStored, type LetterWithMessage} from './messages.ts'
+import {type LetterWithMessage, mayBeStored} from './messages.ts'
 
 const OPTIONAL_TEXT: ValueType = {...TEXT, fallback: ''}
 
@@ -35,7 +35,7 @@ const FIELDS: {[name: string]: ValueType} = {
 class LetterScope extends MessageScope {
   constructor({letter, message, problem}: LetterWithMessage, now: number) {
     super(message?.message, {sequence: letter.sequence, time: message?.time})
-    Object.assign(this, letter, {stored: isStored(problem), problem, [NOW]: now})
+    Object.assign(this, letter, {stored: mayBeStored(problem), problem, [NOW]: now})
   }
 
   get encoding() {
@@ -81,7 +81,7 @@ export function createLetterFilter({
     const scope = new LetterScope(found, now)
     const isMatch = filter.matches(scope)
     // `data != "keep"` must not select a message only because it cannot be read now.
-    const isUnreadable = !message && isStored(found.problem)
+    const isUnreadable = !message && mayBeStored(found.problem)
     return isMatch && !(isUnreadable && scope.isMessageUsed)
   }
 

@@ -1,3 +1,7 @@
+// When a consumer gives up on a message, the server publishes an advisory. A "letter" is such an
+// advisory, and a "store" is a stream that keeps them. A letter has only the position of its
+// message. The message stays in its own stream, which this folder calls the "origin".
+
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {tryJson} from '#core/base/json.ts'

@@ -38,10 +38,10 @@ export type LetterWithMessage = {letter: Letter} & (
 )
 
 /**
- * Whether a message may still be stored. Other problems, such as a stream without a leader, are
- * temporary.
+ * Whether a message may still be stored, given the problem of reading it, if there was one. Three
+ * problems mean that it is gone for good. Others, such as a stream without a leader, can pass.
  */
-export const isStored = (problem: string | undefined): boolean =>
+export const mayBeStored = (problem: string | undefined): boolean =>
   problem !== GONE && problem !== DELETED && problem !== REPLACED
 
 /** Reads the messages of letters, in the order in which each stream has them. */
@@ -51,15 +51,15 @@ export async function* readMessages(
   reporter: Reporter,
 ): AsyncGenerator<LetterWithMessage> {
   if (letters.length === 0) return
-  const ours = await findDomain(api)
-  const held = new HeldMessages(api, ours)
+  const ourDomain = await findDomain(api)
+  const held = new HeldMessages(api, ourDomain)
   const groups = groupBy(letters, ({domain, stream}) => `${domain} ${stream}`)
   const streams = await mapConcurrently(
     [...groups.values()],
     CONCURRENCY.requests,
     async (group) => ({
       group: group.sort((a, b) => compareValues(a.sequence, b.sequence)),
-      origin: await orProblem(() => findOrigin(api, ours, group[0])),
+      origin: await orProblem(() => findOrigin(api, ourDomain, group[0])),
     }),
   )
 
@@ -94,7 +94,7 @@ async function* readStream(
   let problem: string | undefined
 
   for (let next = 0; next < sequences.length; ) {
-    const read = problem ?? (await orProblem(() => readNext(origin, sequences, next, reporter)))
+    const read = problem ?? (await orProblem(() => readBatch(origin, sequences, next, reporter)))
     // Further requests would fail in the same way, each after the timeout.
     if (typeof read === 'string') problem = read
 
@@ -113,10 +113,11 @@ async function* readStream(
   }
 }
 
+/** Takes the message of a letter from a batch, or else from HELD_STREAM. */
 async function findMessage(
   letter: Letter,
   origin: LetterOrigin,
-  {messages}: Read,
+  {messages}: Batch,
   held: HeldMessages,
 ): Promise<LetterWithMessage> {
   const message = messages.get(letter.sequence)
@@ -128,7 +129,10 @@ async function findMessage(
   return found ? matchMessage(letter, origin, found.message, found.place) : {letter, problem: GONE}
 }
 
-/** A stream that was created again uses the same sequences for other messages. */
+/**
+ * Returns a letter with the message at its sequence, or with a problem if that may be a different
+ * message: a stream that was created again uses the same sequences.
+ */
 function matchMessage(
   letter: Letter,
   origin: LetterOrigin,
@@ -136,46 +140,50 @@ function matchMessage(
   held?: RemovalTarget,
 ): LetterWithMessage {
   const givenUp = Date.parse(letter.given_up)
-  // A restored stream is newer than the letter too, but its messages keep their times. A stream in
-  // memory starts again with its server, and keeps its time of creation.
   const created = Date.parse(origin.created ?? '')
+  // A restored stream is newer than the letter too, but its messages are older than the stream.
   const isOfNewStream = created > givenUp && message.time >= created
+  // A stream in memory starts again with its server, but keeps its time of creation. Then only the
+  // time of the message shows that it is newer than the letter.
   if (isOfNewStream || message.time > givenUp + CLOCK_MS) return {letter, problem: GONE}
-  // A mirror keeps the times of another stream, so they do not show that it was restored.
+  // Messages of a mirror have the times of another stream, so a new mirror looks restored.
   if (created > givenUp && origin.config.mirror) return {letter, problem: REPLACED}
   return {letter, origin, message, held}
 }
 
-/** Messages by their sequence, and how many of the wanted sequences were read. */
-type Read = {messages: Map<Integer, StreamMessage>; count: number}
+/** Messages by their sequence. `count` wanted sequences were tried, including deleted ones. */
+type Batch = {messages: Map<Integer, StreamMessage>; count: number}
 
 /** Reads some messages, beginning with the one whose sequence is at `start` in the list. */
-function readNext(
+function readBatch(
   origin: LetterOrigin,
   sequences: Integer[],
   start: number,
   reporter: Reporter,
-): Promise<Read> {
+): Promise<Batch> {
   const range = {from: sequences[start] ?? 0, to: sequences.at(-1) ?? 0}
   const isDense = minus(range.to, range.from) < DENSITY * (sequences.length - start)
   // Work queues allow no other consumer, and with old servers it would delete messages of an
   // interest stream.
   return isDense && origin.config.retention === 'limits'
-    ? readInOneGo(origin, sequences, start, range, reporter)
-    : readEach(origin, sequences.slice(start, start + CONCURRENCY.requests))
+    ? readWithConsumer(origin, sequences, start, range, reporter)
+    : readWithRequests(origin, sequences.slice(start, start + CONCURRENCY.requests))
 }
 
-async function readInOneGo(
+/** Reads a range with a consumer, and keeps the wanted messages until they fill MAX_BYTES. */
+async function readWithConsumer(
   {api, config}: LetterOrigin,
   sequences: Integer[],
   start: number,
   {from, to}: {from: Integer; to: Integer},
   reporter: Reporter,
-): Promise<Read> {
+): Promise<Batch> {
   const messages = new Map<Integer, StreamMessage>()
+  // The index of the first wanted sequence that the consumer has not passed yet.
   let next = start
   let bytes = 0
 
+  // Returning true ends the reading.
   const message: Receiver['message'] = (frame, delivered) => {
     while ((sequences[next] ?? Infinity) < delivered.sequence) next++
     if (sequences[next] !== delivered.sequence) return false
@@ -198,7 +206,7 @@ async function readInOneGo(
   return {messages, count: (bytes >= MAX_BYTES ? next : sequences.length) - start}
 }
 
-async function readEach({api, config}: LetterOrigin, sequences: Integer[]): Promise<Read> {
+async function readWithRequests({api, config}: LetterOrigin, sequences: Integer[]): Promise<Batch> {
   const messages = new Map<Integer, StreamMessage>()
   const read = async (seq: Integer) => {
     const stored = await getMessage(api, config.name, {seq})

@@ -1,7 +1,7 @@
 import {formatIsoTime} from '#core/base/units.ts'
 import {type MessageRecord, toRecord} from '#core/message/record.ts'
 import type {Letter} from './letters.ts'
-import {isStored, type LetterWithMessage} from './messages.ts'
+import {type LetterWithMessage, mayBeStored} from './messages.ts'
 
 /** A dead letter with the facts about its message. */
 export type LetterSummary = Letter & {
@@ -18,7 +18,7 @@ export type LetterSummary = Letter & {
 
 export const toLetterSummary = ({letter, message, problem}: LetterWithMessage): LetterSummary => ({
   ...letter,
-  stored: isStored(problem),
+  stored: mayBeStored(problem),
   problem,
   subject: message?.message.subject,
   size: message?.message.data.length,
@@ -32,6 +32,6 @@ export const toLetterSummary = ({letter, message, problem}: LetterWithMessage): 
 export type LetterRecord = Letter & {stored: boolean; problem?: string} & Partial<MessageRecord>
 
 export function toLetterRecord({letter, message, problem}: LetterWithMessage): LetterRecord {
-  if (!message) return {...letter, stored: isStored(problem), problem}
+  if (!message) return {...letter, stored: mayBeStored(problem), problem}
   return {...letter, stored: true, ...toRecord(message.message, new Date(message.time))}
 }

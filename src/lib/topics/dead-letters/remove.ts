@@ -33,7 +33,7 @@ const RETRY_MS = 250
  * @returns whether a letter still exists: another command may have replayed or dropped it
  * @throws CliError (8) if a stream was deleted and created again; ApiError (3) if it does not exist
  */
-export async function checkAgain(
+export async function rereadAfterConfirmation(
   api: JetStreamApi,
   origins: Iterable<LetterOrigin>,
   stores: StreamInfo[],

@@ -19,7 +19,7 @@ import {counted, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {createLetterFilter, type LetterFilter} from './filter.ts'
 import {findStores, type Letter, readLetters} from './letters.ts'
-import {isStored, type LetterWithMessage, readMessages} from './messages.ts'
+import {type LetterWithMessage, mayBeStored, readMessages} from './messages.ts'
 import {countEach} from './problems.ts'
 
 /** Filters of all commands that select dead letters. */
@@ -161,7 +161,7 @@ async function* readMatching(
   const unread: string[] = []
   for await (const found of readMessages(api, letters, reporter)) {
     if (filter.matches(found, now)) yield found
-    else if (found.problem && isStored(found.problem)) unread.push(found.problem)
+    else if (found.problem && mayBeStored(found.problem)) unread.push(found.problem)
   }
 
   for (const [problem, count] of countEach(unread)) {

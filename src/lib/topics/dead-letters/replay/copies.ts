@@ -1,3 +1,8 @@
+// Mirrors and sources put the same message into several streams, and consumers can give up on it in
+// each. So several originals can share one copy. They are recognized by their bodies and their
+// "first position": the earliest stream and sequence to which they can be followed back. The ID of
+// the copy is made from that position. A "place" is a stream that will store the copy.
+
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {groupBy} from '#core/base/group.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
@@ -25,7 +30,7 @@ export type ReplayCopy = {
   id: string
   /** Bytes of the headers and body. */
   size: number
-  /** The streams that store it. The first one acknowledges it. */
+  /** The streams that store it. The first one, the "entry" stream, acknowledges it. */
   places: [CopyPlace, ...CopyPlace[]]
   /**
    * The same message in each stream in which a consumer gave up on it. The copy has the content of
@@ -42,6 +47,7 @@ export const originKey = ({origin}: OriginalMessage): string =>
 export const listLetters = ({originals}: ReplayCopy): Letter[] =>
   originals.flatMap(({letters}) => letters)
 
+/** Whether the stream of an original will store the copy. */
 const reaches = (copy: ReplayCopy, original: OriginalMessage) =>
   copy.places.some(({key}) => key === originKey(original))
 
@@ -50,7 +56,7 @@ const reaches = (copy: ReplayCopy, original: OriginalMessage) =>
  * it is acknowledged. The other consumers of an interest stream still need it unless they get the
  * copy.
  */
-export function listStuck(copy: ReplayCopy): OriginalMessage[] {
+export function listOriginalsToDelete(copy: ReplayCopy): OriginalMessage[] {
   return copy.originals.filter((original) => {
     const {retention, deny_delete} = original.config
     if (deny_delete || original.held || original.isPublished) return false
@@ -72,6 +78,7 @@ export async function planCopies(
   to: string | undefined,
 ): Promise<ReplayCopy[]> {
   const traced = await traceAll(places, originals, to)
+  // A message needs a further copy for an original whose stream the other copies do not reach.
   const copies = new Map<string, ReplayCopy[]>()
 
   // The copy for the first stream also reaches those that copy from it.

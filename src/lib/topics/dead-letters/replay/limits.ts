@@ -10,10 +10,11 @@ import type {Routes} from '#core/jetstream/loss/routes.ts'
 import {streamKey} from '../origin.ts'
 import {refuse} from '../problems.ts'
 import type {Consumers} from './consumers.ts'
-import {listStuck, originKey, type ReplayCopy} from './copies.ts'
+import {listOriginalsToDelete, originKey, type ReplayCopy} from './copies.ts'
 import type {OriginalMessage} from './originals.ts'
 import {listEssential} from './targets.ts'
 
+/** `key` identifies the stream among those of all domains. */
 export type Effect = StreamEffect & {key: string}
 
 /** What the limits of streams mean for some copies. */
@@ -22,8 +23,8 @@ export type Room = {
   copies: ReplayCopy[]
   /** Why there is none for the others. */
   refused: Map<ReplayCopy, string>
-  /** Originals that must leave their streams before the copies fit. */
-  inTheWay: OriginalMessage[]
+  /** Originals that must move to HELD_STREAM before the copies fit into their streams. */
+  originalsToHold: OriginalMessage[]
   /** Streams that delete older messages. */
   losses: Effect[]
 }
@@ -36,6 +37,10 @@ const EXCEEDED: Record<Limit, string> = {
 }
 
 /**
+ * Finds out which copies fit within the limits of their streams. If a stream would reach a limit,
+ * the originals that the replay deletes from it anyway are taken out first. Copies that a stream
+ * would still refuse are left out.
+ *
  * @throws CliError if a limit would delete copies, unprocessed messages, or originals that are not
  *   published yet
  */
@@ -45,9 +50,11 @@ export async function planRoom(
   consumers: Consumers,
 ): Promise<Room> {
   let effects = await estimate(domains, copies, [])
-  const crowded = new Set(effects.filter(isCrowded).map(({key}) => key))
-  const inTheWay = copies.flatMap(listStuck).filter((original) => crowded.has(originKey(original)))
-  if (inTheWay.length > 0) effects = await estimate(domains, copies, inTheWay)
+  const fullStreams = new Set(effects.filter(reachesLimit).map(({key}) => key))
+  const originalsToHold = copies
+    .flatMap(listOriginalsToDelete)
+    .filter((original) => fullStreams.has(originKey(original)))
+  if (originalsToHold.length > 0) effects = await estimate(domains, copies, originalsToHold)
 
   const byKey = new Map(effects.map((effect) => [effect.key, effect]))
   const listEffects = (copy: ReplayCopy) =>
@@ -64,13 +71,14 @@ export async function planRoom(
     }
   }
 
+  // Fewer copies have other effects, and fewer originals make room for them.
   if (refused.size > 0) {
-    const rest = await planRoom(
+    const withoutRefused = await planRoom(
       domains,
       copies.filter((copy) => !refused.has(copy)),
       consumers,
     )
-    return {...rest, refused: new Map([...refused, ...rest.refused])}
+    return {...withoutRefused, refused: new Map([...refused, ...withoutRefused.refused])}
   }
 
   const dropping = copies.flatMap(listEffects).find(({dropsNew}) => dropsNew)
@@ -81,15 +89,16 @@ export async function planRoom(
     if (effect.stream.config.retention !== 'limits') {
       throw refuseLoss(effect, 'would delete older, unprocessed messages')
     }
-    if (deletesOriginals(effect, copies)) {
+    if (mayDeleteOriginalsEarly(effect, copies)) {
       throw refuseLoss(effect, 'could delete messages before they are replayed')
     }
   }
 
-  return {copies, refused, inTheWay, losses}
+  return {copies, refused, originalsToHold, losses}
 }
 
-const isCrowded = ({loss, dropsNew, refusesAt}: Effect) =>
+/** Whether a stream would delete old messages, delete some of the copies, or refuse copies. */
+const reachesLimit = ({loss, dropsNew, refusesAt}: Effect) =>
   loss.messages > 0 || dropsNew || refusesAt !== undefined
 
 function refuseLoss({stream, limits}: Effect, what: string): Error {
@@ -99,6 +108,7 @@ function refuseLoss({stream, limits}: Effect, what: string): Error {
   )
 }
 
+/** @param removed originals that are deleted before the copies are published */
 async function estimate(
   domains: Routes[],
   copies: ReplayCopy[],
@@ -111,8 +121,8 @@ async function estimate(
   })
 
   const effects = domains.map(async (routes) => {
-    const own = removed.filter(({origin}) => origin.api.prefix === routes.api.prefix)
-    const groups = [...groupBy(own, ({config}) => config.name)]
+    const inDomain = removed.filter(({origin}) => origin.api.prefix === routes.api.prefix)
+    const groups = [...groupBy(inDomain, ({config}) => config.name)]
     const byStream = new Map(
       groups.map(([name, originals]) => [name, originals.map(toPublication)]),
     )
@@ -129,12 +139,13 @@ async function estimate(
  * Whether a stream may delete an original for the copy of another one, before its own copy is
  * stored.
  */
-function deletesOriginals(
+function mayDeleteOriginalsEarly(
   {key, stream: {state}, loss, limits}: Effect,
   copies: ReplayCopy[],
 ): boolean {
   const arriving = copies.filter(({places}) => places.some((place) => place.key === key))
-  const replacesOwn = ({places, originals: [original]}: ReplayCopy) => {
+  // Such a copy is stored once in this stream, which has its original on the same subject.
+  const isBesideOriginal = ({places, originals: [original]}: ReplayCopy) => {
     const here = places.filter((place) => place.key === key)
     return originKey(original) === key && here.length === 1 && here[0]?.subject === original.subject
   }
@@ -142,14 +153,16 @@ function deletesOriginals(
   // Copies are published in the order of their originals. If each deletes one message, that is at
   // most its original.
   const deletesOneEach = !limits.includes('max_bytes') || arriving.length === 1
-  if (deletesOneEach && arriving.every(replacesOwn)) return false
+  if (deletesOneEach && arriving.every(isBesideOriginal)) return false
 
   const subjects = new Set(arriving.flatMap(({places}) => places.map(({subject}) => subject)))
-  const firstKept = plus(state.first_seq, plus(loss.messages, state.num_deleted ?? 0))
+  // Limits delete the oldest messages. This is an upper bound: it assumes that all gaps in the
+  // sequences (`num_deleted`) lie among these.
+  const firstSurviving = plus(state.first_seq, plus(loss.messages, state.num_deleted ?? 0))
   return copies.some(({originals: [original]}) => {
     if (originKey(original) !== key) return false
     return (
-      original.sequence < firstKept ||
+      original.sequence < firstSurviving ||
       (limits.includes('max_msgs_per_subject') && subjects.has(original.subject))
     )
   })

@@ -1,10 +1,21 @@
+// A replay publishes a "copy" of each "original", the message that a consumer gave up on. This file
+// plans that without changing anything. If the user is asked, the command plans again after the
+// confirmation. Each copy has the same Nats-Msg-Id in every run, so that a later run can recognize
+// it and complete the work. publish.ts carries out the plan.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {counted, nanoDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Letter} from '../letters.ts'
 import {Consumers, listOtherConsumers, type OtherConsumer} from './consumers.ts'
-import {addOtherLetters, listStuck, originKey, planCopies, type ReplayCopy} from './copies.ts'
+import {
+  addOtherLetters,
+  listOriginalsToDelete,
+  originKey,
+  planCopies,
+  type ReplayCopy,
+} from './copies.ts'
 import {planRoom, type Room} from './limits.ts'
 import type {OriginalMessage} from './originals.ts'
 import {Places} from './places.ts'
@@ -14,9 +25,10 @@ import {checkNoValues, checkTargets, findRefusal} from './targets.ts'
 /** Everything that a replay will do. */
 export type Plan = Room & {
   /** Copies that an earlier run has stored. Only their originals and letters are left to delete. */
-  earlier: ReplayCopy[]
+  earlierCopies: ReplayCopy[]
+  /** The consumers of the streams that store the copies. */
   consumers: Consumers
-  others: OtherConsumer[]
+  otherConsumers: OtherConsumer[]
   /** What the user must know, besides what is published and deleted. */
   warnings: string[]
 }
@@ -70,9 +82,9 @@ export async function planReplay(
   return {
     ...room,
     refused: new Map([...refused, ...room.refused]),
-    earlier: [...earlier],
+    earlierCopies: [...earlier],
     consumers,
-    others: listOtherConsumers(room.copies, consumers),
+    otherConsumers: listOtherConsumers(room.copies, consumers),
     warnings: room.copies.length > 0 ? listWarnings(room.copies, places, consumers) : [],
   }
 }
@@ -99,7 +111,9 @@ function listWarnings(copies: ReplayCopy[], places: Places, consumers: Consumers
     )
     if (retention === 'workqueue' && !isReceived) unreceived++
 
-    const leavesStream = listStuck(copy).some((original) => originKey(original) !== entry.key)
+    const leavesStream = listOriginalsToDelete(copy).some(
+      (original) => originKey(original) !== entry.key,
+    )
     if (leavesStream && maxAge > 0 && maxAge < SHORT_AGE) {
       warnings.add(`${name} deletes the copies after ${nanoDuration(maxAge)}`)
     }
@@ -113,20 +127,22 @@ function listWarnings(copies: ReplayCopy[], places: Places, consumers: Consumers
 }
 
 /** The originals that a plan deletes from their streams. */
-export const listDeleted = ({copies, earlier}: Plan): OriginalMessage[] =>
-  [...copies, ...earlier].flatMap(listStuck)
+export const listDeleted = ({copies, earlierCopies}: Plan): OriginalMessage[] =>
+  [...copies, ...earlierCopies].flatMap(listOriginalsToDelete)
 
 /** @throws CliError (8) if a new plan does more than the one that the user has confirmed */
 export function checkAsConfirmed(confirmed: Plan, plan: Plan): void {
   const losses = new Map(confirmed.losses.map(({key, loss}) => [key, loss.messages]))
-  const others = new Set(confirmed.others.map(({stream, consumer}) => `${stream} ${consumer}`))
+  const others = new Set(
+    confirmed.otherConsumers.map(({stream, consumer}) => `${stream} ${consumer}`),
+  )
   const doesMore =
     plan.copies.length > confirmed.copies.length ||
     plan.refused.size > confirmed.refused.size ||
     listDeleted(plan).length > listDeleted(confirmed).length ||
-    (plan.inTheWay.length > 0 && confirmed.inTheWay.length === 0) ||
+    (plan.originalsToHold.length > 0 && confirmed.originalsToHold.length === 0) ||
     plan.losses.some(({key, loss}) => loss.messages > (losses.get(key) ?? 0)) ||
-    plan.others.some(({stream, consumer}) => !others.has(`${stream} ${consumer}`))
+    plan.otherConsumers.some(({stream, consumer}) => !others.has(`${stream} ${consumer}`))
   if (!doesMore) return
   throw new CliError('streams or consumers have changed meanwhile: nothing was published', {
     exitCode: ExitCode.Conflict,

@@ -1,3 +1,7 @@
+// Carries out the plan of a replay in chunks of up to 500 copies. It publishes a chunk, reads the
+// copies back, deletes their originals from work queues and interest streams, and at last deletes
+// their dead letters. If a run ends in between, the letters show a later run what is left to do.
+
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
@@ -13,7 +17,7 @@ import type {Letter} from '../letters.ts'
 import {type LetterWithMessage, readMessages} from '../messages.ts'
 import {findDomain} from '../origin.ts'
 import {checkMayRemove, type RemovalTarget, removeMessage, toLetterTarget} from '../remove.ts'
-import {listLetters, listStuck, type ReplayCopy} from './copies.ts'
+import {listLetters, listOriginalsToDelete, type ReplayCopy} from './copies.ts'
 import {copyHeaders} from './headers.ts'
 import {digestBody, type OriginalMessage} from './originals.ts'
 import {listDeleted, type Plan} from './plan.ts'
@@ -29,7 +33,7 @@ const CHUNK_BYTES = 16 * 2 ** 20
  * Exit codes of errors after a long wait. Publishing stops, because all other messages would take
  * as long.
  */
-const SLOW: number[] = [ExitCode.Unreachable, ExitCode.Timeout, ExitCode.NoResponders]
+const SLOW_EXIT_CODES: number[] = [ExitCode.Unreachable, ExitCode.Timeout, ExitCode.NoResponders]
 
 const NOT_FOUND = 'the stream has acknowledged the copy, but does not have it'
 const NOT_FOUND_AGAIN = 'an earlier run has published a copy, which the stream no longer has'
@@ -41,12 +45,12 @@ export type Replayed = {
   /** The number of copies that were published and read back. */
   published: number
   /** The originals that were deleted from their streams. */
-  deleted: Set<OriginalMessage>
+  deletedOriginals: Set<OriginalMessage>
   /** The number of dead letters that were deleted. */
-  letters: number
+  deletedLetters: number
   unresolved: Map<ReplayCopy, Unresolved>
   /** Originals that could not be deleted, and have no letters any more. */
-  left: {original: OriginalMessage; problem: string}[]
+  undeletedOriginals: {original: OriginalMessage; problem: string}[]
   /** Whether messages may remain in HELD_STREAM. */
   isHolding: boolean
   /**
@@ -70,21 +74,22 @@ export async function performReplay(
   plan: Plan,
   context: Context,
 ): Promise<Replayed> {
-  await checkPermissions(api, plan, context.announcement)
+  await checkMayDelete(api, plan, context.announcement)
   return new Replay(api, plan, context).run()
 }
 
 /**
- * A copy that consumers have acknowledged leaves no trace, so a later run would publish it again.
+ * Checks that the user may delete the originals, and the letters of copies that disappear when they
+ * are acknowledged. A later run could not find such a copy, and would publish it again.
  */
-async function checkPermissions(
+async function checkMayDelete(
   api: JetStreamApi,
   plan: Plan,
   announcement: Announcement,
 ): Promise<void> {
   const origins = new Set(listDeleted(plan).map(({origin}) => origin))
-  const fleeting = plan.copies.filter((copy) => !isTraceable(copy))
-  const stores = new Set(fleeting.flatMap(listLetters).map(({store}) => store))
+  const disappearing = plan.copies.filter((copy) => !staysAfterAck(copy))
+  const stores = new Set(disappearing.flatMap(listLetters).map(({store}) => store))
   const checks = [
     ...[...origins].map((origin) => checkMayRemove(origin.api, origin.config.name, announcement)),
     ...[...stores].map((store) => checkMayRemove(api, store, announcement)),
@@ -92,25 +97,32 @@ async function checkPermissions(
   await withErrorPrefix('nothing was published', Promise.all(checks))
 }
 
-const isTraceable = ({places}: ReplayCopy) => places[0].stream.config.retention === 'limits'
+/** Whether a copy stays in its entry stream after consumers have acknowledged it. */
+const staysAfterAck = ({places}: ReplayCopy) => places[0].stream.config.retention === 'limits'
 
+/**
+ * A problem with a single copy is recorded in `result.unresolved`. If it is likely to affect other
+ * copies too, it also sets `mustStop`. An error that interrupts the work itself, such as a lost
+ * connection, ends the run and is returned in `result.stopped`.
+ */
 class Replay {
   private readonly api: JetStreamApi
   private readonly plan: Plan
   private readonly context: Context
   private readonly result: Replayed = {
     published: 0,
-    deleted: new Set(),
-    letters: 0,
+    deletedOriginals: new Set(),
+    deletedLetters: 0,
     unresolved: new Map(),
-    left: [],
+    undeletedOriginals: [],
     isHolding: false,
   }
   /** The copies that were neither published nor refused yet. */
   private readonly waiting: Set<ReplayCopy>
-  /** Where the originals are that were taken out of their streams. */
+  /** The positions in HELD_STREAM of the originals that this run has put there. */
   private readonly held = new Map<OriginalMessage, RemovalTarget>()
-  private hasFailed = false
+  /** If set, the current chunk is completed, but no further one is begun. */
+  private mustStop = false
 
   constructor(api: JetStreamApi, plan: Plan, context: Context) {
     this.api = api
@@ -122,7 +134,7 @@ class Replay {
   async run(): Promise<Replayed> {
     const {plan, result} = this
     try {
-      await this.removeAll(plan.earlier)
+      await this.removeAll(plan.earlierCopies)
       await this.makeRoom()
       for await (const chunk of this.readChunks(plan.copies, (copy) => copy.originals[0])) {
         await this.publish(chunk)
@@ -142,7 +154,8 @@ class Replay {
   }
 
   /**
-   * Reads messages again. Ends early after a failure.
+   * Reads the originals of the items again, because the plan has no bodies. Ends early if
+   * `mustStop` is set.
    *
    * @throws Interrupted
    */
@@ -155,7 +168,7 @@ class Replay {
     let chunk: [T, LetterWithMessage][] = []
     let bytes = 0
     let left = byLetter.size
-    if (this.hasFailed) return
+    if (this.mustStop) return
 
     for await (const found of readMessages(this.api, [...byLetter.keys()], reporter)) {
       const item = byLetter.get(found.letter)
@@ -166,7 +179,7 @@ class Replay {
 
       interrupt.throwIfAborted()
       yield chunk
-      if (this.hasFailed) return
+      if (this.mustStop) return
       chunk = []
       bytes = 0
     }
@@ -178,8 +191,8 @@ class Replay {
    * @throws CliError unless all of them are moved
    */
   private async makeRoom(): Promise<void> {
-    const [first] = this.plan.inTheWay
-    if (!first || this.hasFailed) return
+    const [first] = this.plan.originalsToHold
+    if (!first || this.mustStop) return
 
     const stream = new HeldMessages(this.api, await findDomain(this.api))
     await stream.prepare(first.origin, this.context.announcement)
@@ -196,12 +209,13 @@ class Replay {
       await this.removeOriginal(original)
     }
 
-    for await (const chunk of this.readChunks(this.plan.inTheWay, (original) => original)) {
+    for await (const chunk of this.readChunks(this.plan.originalsToHold, (original) => original)) {
       const outcomes = await Promise.allSettled(chunk.map(move))
       for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason
     }
   }
 
+  /** Sends the copies, and deletes the originals and letters of those that have arrived. */
   private async publish(chunk: [ReplayCopy, LetterWithMessage][]): Promise<void> {
     const {unresolved} = this.result
     const ends = await readEnds(chunk.map(([copy]) => copy))
@@ -219,13 +233,17 @@ class Replay {
     for (const [copy, {duplicate}] of acks) {
       if (arrived.has(copy)) continue
       unresolved.set(copy, {published: 'unknown', problem: duplicate ? NOT_FOUND_AGAIN : NOT_FOUND})
-      this.hasFailed ||= !duplicate
+      this.mustStop ||= !duplicate
     }
     this.result.published += arrived.size
     await this.removeAll([...arrived])
   }
 
-  /** Returns the acknowledgements, also if the connection is lost half-way. */
+  /**
+   * Returns the acknowledgements, also if the connection is lost half-way. Each copy is entered in
+   * `unresolved` before it is sent, so that it is reported if no response comes. An acknowledgement
+   * removes that entry, and a refusal replaces it.
+   */
   private async send(chunk: [ReplayCopy, LetterWithMessage][]): Promise<Map<ReplayCopy, PubAck>> {
     const {unresolved} = this.result
     const acks = new Map<ReplayCopy, PubAck>()
@@ -241,11 +259,12 @@ class Replay {
           published: isNotStored(error) ? 'no' : 'unknown',
           problem: error.message,
         })
-        this.hasFailed ||= SLOW.includes(error.exitCode)
+        this.mustStop ||= SLOW_EXIT_CODES.includes(error.exitCode)
       },
     })
 
     try {
+      // A message that could be read has no problem. The default is for one with another digest.
       for (const [copy, {message, problem = 'the message has changed'}] of chunk) {
         if (publisher.full) await publisher.ready()
         this.waiting.delete(copy)
@@ -261,7 +280,7 @@ class Replay {
       await publisher.answeredAll()
     } catch (error) {
       this.result.stopped = error
-      this.hasFailed = true
+      this.mustStop = true
     } finally {
       publisher.close()
     }
@@ -275,22 +294,22 @@ class Replay {
         await this.remove(copy)
       } catch (error) {
         this.result.unresolved.set(copy, {published: 'yes', problem: describeError(error).message})
-        this.hasFailed = true
+        this.mustStop = true
       }
     })
   }
 
   /** Deletes the originals first, so that the letters let a later run complete the work. */
   private async remove(copy: ReplayCopy): Promise<void> {
-    for (const original of listStuck(copy).filter((one) => !this.held.has(one))) {
+    for (const original of listOriginalsToDelete(copy).filter((one) => !this.held.has(one))) {
       try {
         await this.removeOriginal(original)
       } catch (error) {
-        if (isTraceable(copy)) throw error
+        if (staysAfterAck(copy)) throw error
         // A later run might not find the copy, and would publish the message again if it had a
         // letter.
-        this.result.left.push({original, problem: describeError(error).message})
-        this.hasFailed = true
+        this.result.undeletedOriginals.push({original, problem: describeError(error).message})
+        this.mustStop = true
       }
     }
 
@@ -301,7 +320,7 @@ class Replay {
 
     for (const letter of listLetters(copy)) {
       await removeMessage(toLetterTarget(this.api, letter), this.context.announcement)
-      this.result.letters++
+      this.result.deletedLetters++
     }
   }
 
@@ -309,7 +328,7 @@ class Replay {
     const {origin, config, sequence, time} = original
     const target = {api: origin.api, stream: config.name, sequence, storedBefore: time + 1}
     await removeMessage(target, this.context.announcement)
-    this.result.deleted.add(original)
+    this.result.deletedOriginals.add(original)
   }
 }
 

@@ -14,32 +14,37 @@ import {parseId} from './copies.ts'
 import {describeMessage, type Missing, type OriginalMessage} from './originals.ts'
 import {MAX_REQUESTED} from './search.ts'
 
-type Found = {originals: OriginalMessage[]; missing: Missing[]}
+type OriginalsAndMissing = {originals: OriginalMessage[]; missing: Missing[]}
 
 /**
+ * Moves letters from `missing` to `originals` if an earlier run has published their messages.
+ *
  * A replay deletes the original from a work queue or interest stream, and then its letters. If it
- * failed in between, the copy shows that the message was published: it then stands for the original.
+ * failed in between, the original is gone, but its copy may still be in the stream.
  */
-export async function addPublished(
+export async function recoverPublishedOriginals(
   api: JetStreamApi,
-  found: Found,
+  read: OriginalsAndMissing,
   reporter: Reporter,
-): Promise<Found> {
-  const originals = [...found.originals]
-  const missing = found.missing.filter(({problem}) => problem !== GONE)
-  const gone = found.missing.filter(({problem}) => problem === GONE).map(({letter}) => letter)
+): Promise<OriginalsAndMissing> {
+  const originals = [...read.originals]
+  const missing = read.missing.filter(({problem}) => problem !== GONE)
+  const gone = read.missing.filter(({problem}) => problem === GONE).map(({letter}) => letter)
 
   for (const letters of groupBy(gone, ({domain, stream}) => `${domain} ${stream}`).values()) {
     const origin = await findOrigin(api, await findDomain(api), letters[0])
     const deletesOriginals = origin.config.retention !== 'limits'
-    const published = deletesOriginals ? await findCopies(origin, letters, reporter) : []
+    const published = deletesOriginals ? await reconstructOriginals(origin, letters, reporter) : []
     originals.push(...published)
 
     const resolved = new Set(published.flatMap((original) => original.letters))
-    // The server itself deletes a terminated message, unless another consumer still needs it.
-    const kept = new Set(letters.filter(({cause}) => cause !== 'terminated').map(messageKey))
+    // The server itself deletes a terminated message, unless another consumer still needs it. So
+    // only the absence of other messages suggests an earlier run.
+    const unterminated = new Set(
+      letters.filter(({cause}) => cause !== 'terminated').map(messageKey),
+    )
     for (const letter of letters.filter((one) => !resolved.has(one))) {
-      const mayBePublished = deletesOriginals && kept.has(messageKey(letter))
+      const mayBePublished = deletesOriginals && unterminated.has(messageKey(letter))
       missing.push({letter, problem: GONE, mayBePublished})
     }
   }
@@ -47,7 +52,11 @@ export async function addPublished(
   return {originals, missing}
 }
 
-async function findCopies(origin: LetterOrigin, letters: Letter[], reporter: Reporter) {
+/**
+ * Searches a stream for copies of the deleted messages of letters, and reconstructs the original of
+ * each. Its content is that of the copy, and its sequence and time are in the ID of the copy.
+ */
+async function reconstructOriginals(origin: LetterOrigin, letters: Letter[], reporter: Reporter) {
   const {api, config} = origin
   const wanted = groupBy(letters, ({sequence}) => String(sequence))
   const originals: OriginalMessage[] = []
@@ -77,6 +86,7 @@ async function findCopies(origin: LetterOrigin, letters: Letter[], reporter: Rep
 
   const state = await waitForState(api, config.name)
   const oldest = letters.map(({sequence}) => sequence).reduce(minInteger)
+  // A copy is stored after its original. To limit the time, only the newest messages are read.
   const sequence = maxInteger(plus(oldest, 1), minus(state.lastSequence, MAX_REQUESTED - 1))
   const slice = {stream: config.name, subjects: [], start: {sequence}, end: state.lastSequence}
   if (state.messages > 0) await readSlice(api, {...slice, state}, {message}, {reporter})

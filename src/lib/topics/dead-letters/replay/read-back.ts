@@ -1,3 +1,8 @@
+// An acknowledgement does not prove that a copy was stored: a stream also acknowledges duplicates,
+// and messages that it drops. So each copy is read back before its original is deleted. A work
+// queue or interest stream can have passed the copy on by then. It also counts as arrived if a
+// consumer has received it, or if it is found in a stream that takes messages from there.
+
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {groupBy} from '#core/base/group.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
@@ -20,7 +25,7 @@ export type Ends = Map<string, Integer>
 
 /** Reads where the streams end in which `readBack` may have to search for the copies. */
 export async function readEnds(copies: ReplayCopy[]): Promise<Ends> {
-  const places = new Map(copies.flatMap(listSearched).map((place) => [place.key, place]))
+  const places = new Map(copies.flatMap(listPlacesToSearch).map((place) => [place.key, place]))
   const ends: Ends = new Map()
   await forEachConcurrently(places.values(), CONCURRENCY.requests, async ({api, key, stream}) => {
     ends.set(key, (await waitForState(api, stream.config.name)).lastSequence)
@@ -28,9 +33,10 @@ export async function readEnds(copies: ReplayCopy[]): Promise<Ends> {
   return ends
 }
 
-/** The stream that acknowledges a copy, and those that can take it out of there. */
-function listSearched({places}: ReplayCopy): CopyPlace[] {
+/** The entry stream of a copy, followed by the streams that can take the copy out of there. */
+function listPlacesToSearch({places}: ReplayCopy): CopyPlace[] {
   const searched = new Set([places[0]])
+  // The loop also visits the places that it adds, and so follows a chain of sources.
   for (const {key, stream} of searched) {
     if (stream.config.retention === 'limits') continue
     for (const place of places) if (place.source === key) searched.add(place)
@@ -39,9 +45,8 @@ function listSearched({places}: ReplayCopy): CopyPlace[] {
 }
 
 /**
- * Finds out which acknowledged copies have arrived: streams also acknowledge messages that they
- * drop. Work queues and interest streams can have deleted a copy already, so it also counts if one
- * of their consumers has received it.
+ * Returns the acknowledged copies that have arrived. Waits up to the timeout for those that are not
+ * at their sequence.
  *
  * @param before the ends of the streams before the copies were published
  * @param planned the consumers at that time
@@ -53,57 +58,67 @@ export async function readBack(
   reporter: Reporter,
 ) {
   const arrived = new Set<ReplayCopy>()
-  const open = new Map<ReplayCopy, Absent>()
+  const unconfirmed = new Map<ReplayCopy, Absence>()
   await forEachConcurrently(acks, CONCURRENCY.requests, async ([copy, ack]) => {
     const [place] = copy.places
     const stored = await getMessage(place.api, place.stream.config.name, {seq: ack.seq})
     const isNew = !ack.duplicate || ack.seq > (before.get(place.key) ?? 0)
-    const isGone = !stored && ack.stream === place.stream.config.name
-    if (stored && isCopy(stored, {copy, place})) arrived.add(copy)
-    else if (isNew || followsOriginal(copy)) open.set(copy, {sequence: ack.seq, isNew, isGone})
+    const isDeleted = !stored && ack.stream === place.stream.config.name
+    if (stored && isCopy(stored, {copy, place})) {
+      arrived.add(copy)
+    } else if (isNew || sharesStreamWithOriginal(copy)) {
+      unconfirmed.set(copy, {sequence: ack.seq, isNew, isDeleted})
+    }
   })
 
-  const [first] = open.keys()
+  const [first] = unconfirmed.keys()
   const deadline = performance.now() + (first?.places[0].api.timeout ?? 0)
   const confirm = (copy: ReplayCopy) => {
     arrived.add(copy)
-    open.delete(copy)
+    unconfirmed.delete(copy)
   }
 
-  while (open.size > 0 && performance.now() < deadline) {
-    const consumers = {planned, current: await Consumers.read([...open.keys()])}
-    for (const [copy, absent] of open) {
-      if (wasReceived(copy, absent, before, consumers)) confirm(copy)
+  while (unconfirmed.size > 0 && performance.now() < deadline) {
+    const consumers = {planned, current: await Consumers.read([...unconfirmed.keys()])}
+    for (const [copy, absence] of unconfirmed) {
+      if (wasReceived(copy, absence, before, consumers)) confirm(copy)
     }
-    for (const copy of await searchNew([...open.keys()], before, reporter)) confirm(copy)
-    if (open.size > 0) await delay(PAUSE_MS)
+    for (const copy of await searchNewMessages([...unconfirmed.keys()], before, reporter)) {
+      confirm(copy)
+    }
+    if (unconfirmed.size > 0) await delay(PAUSE_MS)
   }
 
   return arrived
 }
 
-/**
- * An acknowledged copy that is not at its sequence. Unless it `isNew`, an earlier run has published
- * it.
- */
-type Absent = {sequence: Integer; isNew: boolean; isGone: boolean}
+/** What is known of a copy that is not at the sequence of its acknowledgement. */
+type Absence = {
+  sequence: Integer
+  /**
+   * False for a duplicate of a message from before this chunk, which an earlier run has published.
+   * A duplicate with a sequence after the earlier end of the stream was stored meanwhile.
+   */
+  isNew: boolean
+  /** Whether the entry stream has sent the acknowledgement, and has no message at that sequence. */
+  isDeleted: boolean
+}
 
 /**
- * Whether the original is still before the copy, in the same work queue or interest stream.
- * Consumers also skip purged messages, but a purge or limit that deletes the copy of an earlier run
- * would have deleted such an original, too.
+ * Whether the original of a copy is in the same work queue or interest stream, on the same subject.
+ * The position of a consumer does not show whether it has received the copy of an earlier run, or
+ * skipped it after a purge. But a purge or limit would have deleted such an original too, because
+ * it is older than its copy.
  */
-function followsOriginal({places: [entry], originals: [original]}: ReplayCopy): boolean {
+function sharesStreamWithOriginal({places: [entry], originals: [original]}: ReplayCopy): boolean {
   const isSame = originKey(original) === entry.key && original.subject === entry.subject
   return isSame && !original.held && entry.stream.config.retention !== 'limits'
 }
 
-/**
- * Whether a consumer has received a copy that is no longer in the stream that has acknowledged it.
- */
+/** Whether the positions of consumers show that one has received a copy before it was deleted. */
 function wasReceived(
   copy: ReplayCopy,
-  absent: Absent,
+  absence: Absence,
   before: Ends,
   consumers: {planned: Consumers; current: Consumers},
 ) {
@@ -118,28 +133,28 @@ function wasReceived(
   }
 
   const [entry] = copy.places
-  if (!absent.isGone) return false
-  if (hasDelivered(entry, absent.sequence)) return true
+  if (!absence.isDeleted) return false
+  if (hasDelivered(entry, absence.sequence)) return true
 
-  // Only a consumer takes a message out of a work queue, and old servers do not show that of a
-  // source. The sequence of the copy in the other stream is not known, only that it follows the
-  // earlier end.
-  if (!absent.isNew || entry.stream.config.retention !== 'workqueue') return false
-  const followers = listSearched(copy).slice(1)
+  // A stream with this work queue as its source may have taken the copy, and old servers do not
+  // list the consumer that it uses. The sequence of the copy in that stream is not known. So any
+  // delivery there after the earlier end is accepted, although it can be of another message.
+  if (!absence.isNew || entry.stream.config.retention !== 'workqueue') return false
+  const followers = listPlacesToSearch(copy).slice(1)
   return followers.some((place) => hasDelivered(place, plus(before.get(place.key) ?? 0, 1)))
 }
 
 /**
  * Finds copies that have moved to another stream, or that a stream of another domain has
- * acknowledged first.
+ * acknowledged first. Searches only the messages after the ends in `before`.
  */
-async function searchNew(
+async function searchNewMessages(
   copies: ReplayCopy[],
   before: Ends,
   reporter: Reporter,
 ): Promise<ReplayCopy[]> {
   const now = await readEnds(copies)
-  const all = copies.flatMap((copy) => listSearched(copy).map((place) => ({copy, place})))
+  const all = copies.flatMap((copy) => listPlacesToSearch(copy).map((place) => ({copy, place})))
   const found: ReplayCopy[] = []
 
   for (const [key, wanted] of groupBy(all, ({place}) => place.key)) {

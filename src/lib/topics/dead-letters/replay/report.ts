@@ -5,7 +5,7 @@ import {counted, shortList} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {HELD_STREAM} from '../held.ts'
 import {type Letter, messageKey} from '../letters.ts'
-import {GONE, isStored} from '../messages.ts'
+import {GONE, mayBeStored} from '../messages.ts'
 import {listNumbers} from '../problems.ts'
 import type {OtherConsumer} from './consumers.ts'
 import {listLetters, type ReplayCopy} from './copies.ts'
@@ -46,7 +46,7 @@ export type ReplayResult = {
 
 /** @param replayed absent if nothing was done */
 export function toResult(plan: Plan, missing: Missing[], replayed?: Replayed): ReplayResult {
-  const {copies, earlier, refused, others, losses} = plan
+  const {copies, earlierCopies, refused, otherConsumers, losses} = plan
   const unread = missing.map(({letter: {id, store}, problem, mayBePublished}) => ({
     id,
     store,
@@ -58,12 +58,12 @@ export function toResult(plan: Plan, missing: Missing[], replayed?: Replayed): R
     ([copy, outcome]) => listLetters(copy).map(({id, store}) => ({id, store, ...outcome})),
   )
   return {
-    planned: copies.length + earlier.length + refused.size,
-    published: replayed ? replayed.published + earlier.length : 0,
+    planned: copies.length + earlierCopies.length + refused.size,
+    published: replayed ? replayed.published + earlierCopies.length : 0,
     skipped: listProblems(missing).length,
-    already_published: earlier.length,
-    originals_deleted: replayed?.deleted.size ?? 0,
-    other_consumers: others,
+    already_published: earlierCopies.length,
+    originals_deleted: replayed?.deletedOriginals.size ?? 0,
+    other_consumers: otherConsumers,
     deleted_by_limits: losses.map(({stream, loss}) => ({
       stream: stream.config.name,
       messages: loss.messages,
@@ -80,21 +80,21 @@ export function listRefused({refused}: Plan): [ReplayCopy, Unresolved][] {
 /** `12 messages again (also received by ORDERS > MAIL), and delete 3 originals from ORDERS` */
 export function describeReplay(plan: Plan, to: string | undefined): string {
   const target = to === undefined ? '' : ` to ${to}`
-  const others = plan.others.length > 0 ? ` (${describeOthers(plan, to)})` : ''
+  const others = plan.otherConsumers.length > 0 ? ` (${describeOthers(plan, to)})` : ''
 
   const originals = listDeleted(plan)
   const deletions = plan.losses.map(describeEffect)
   if (originals.length > 0) deletions.unshift(describeOriginals(originals))
-  if (plan.earlier.length > 0) {
-    deletions.push(`the dead letters of ${counted(plan.earlier.length, 'published message')}`)
+  if (plan.earlierCopies.length > 0) {
+    deletions.push(`the dead letters of ${counted(plan.earlierCopies.length, 'published message')}`)
   }
   const deletion = deletions.length > 0 ? `, and delete ${deletions.join(' and ')}` : ''
   return `${counted(plan.copies.length, 'message')} again${target}${others}${deletion}`
 }
 
 /** `also received by ORDERS > MAIL` */
-export function describeOthers({others}: Plan, to: string | undefined): string {
-  const names = shortList(others.map(({stream, consumer}) => `${stream} > ${consumer}`))
+export function describeOthers({otherConsumers}: Plan, to: string | undefined): string {
+  const names = shortList(otherConsumers.map(({stream, consumer}) => `${stream} > ${consumer}`))
   return `${to === undefined ? 'also ' : ''}received by ${names.join(', ')}`
 }
 
@@ -113,11 +113,12 @@ export function describeEffect({stream, loss, limits}: Effect): string {
 /**
  * `IDs 1 2 3`.
  *
- * @param hasStores whether several streams keep dead letters, each with its own IDs
+ * @param hasSeveralStores whether several streams keep dead letters, each with its own IDs
  */
-function describeIds(letters: Letter[], hasStores: boolean): string {
+function describeIds(letters: Letter[], hasSeveralStores: boolean): string {
   const parts = [...groupBy(letters, ({store}) => store)].map(
-    ([store, own]) => `${listNumbers(own.map(({id}) => id))}${hasStores ? ` in ${store}` : ''}`,
+    ([store, own]) =>
+      `${listNumbers(own.map(({id}) => id))}${hasSeveralStores ? ` in ${store}` : ''}`,
   )
   return `${letters.length === 1 ? 'ID' : 'IDs'} ${parts.join(', ')}`
 }
@@ -144,19 +145,22 @@ export function describePossiblyFinished({copies}: Plan): string | undefined {
 /** A line for each problem, with the IDs of its letters. */
 export function describeUnresolved(
   unresolved: Iterable<[ReplayCopy, Unresolved]>,
-  hasStores: boolean,
+  hasSeveralStores: boolean,
 ): string[] {
   const groups = groupBy(unresolved, ([, {published, problem}]) => `${published} ${problem}`)
   return [...groups.values()].map((group) => {
     const [[, {published, problem}]] = group
     const letters = group.flatMap(([copy]) => listLetters(copy))
-    return `${OUTCOMES[published](group.length)}: ${problem} (${describeIds(letters, hasStores)})`
+    return `${OUTCOMES[published](group.length)}: ${problem} (${describeIds(letters, hasSeveralStores)})`
   })
 }
 
 /** Reports the messages that are not where a complete replay would have left them. */
-export function warnOfLeftovers({left, isHolding}: Replayed, reporter: Reporter): void {
-  for (const [name, group] of groupBy(left, ({original}) => original.config.name)) {
+export function warnOfLeftovers(
+  {undeletedOriginals, isHolding}: Replayed,
+  reporter: Reporter,
+): void {
+  for (const [name, group] of groupBy(undeletedOriginals, ({original}) => original.config.name)) {
     const sequences = listNumbers(group.map(({original}) => original.sequence))
     reporter.inform(
       `${counted(group.length, 'original')} not deleted from ${name}: ${group[0].problem} (sequences ${sequences})`,
@@ -187,7 +191,7 @@ const TRY_AGAIN = 'their dead letters remain: run the command again when the cau
 /** @throws CliError (9) if something is left to do */
 export function checkAllReplayed(
   plan: Plan,
-  {unresolved, left}: Replayed,
+  {unresolved, undeletedOriginals}: Replayed,
   missing: Missing[],
   result: object,
 ): void {
@@ -199,18 +203,18 @@ export function checkAllReplayed(
 
   if (count('unknown') > 0) throw fail(OUTCOMES.unknown(count('unknown')), CHECK_UNKNOWN)
   if (count('yes') > 0) throw fail('some dead letters remain', DROP_PUBLISHED)
-  if (left.length > 0) throw fail('some originals remain', DELETE_ORIGINALS)
+  if (undeletedOriginals.length > 0) throw fail('some originals remain', DELETE_ORIGINALS)
 
-  const failure = describeSkipped(plan, missing, count('no'), result)
+  const failure = createUnpublishedError(plan, missing, count('no'), result)
   if (failure) throw failure
 }
 
 /**
  * The error (9) about the messages that are not published, if there are some.
  *
- * @param failed the number of those that the plan did not skip
+ * @param failed the number of copies that were planned, but then not published
  */
-export function describeSkipped(
+export function createUnpublishedError(
   {refused}: Plan,
   missing: Missing[],
   failed: number,
@@ -224,6 +228,6 @@ export function describeSkipped(
   if (deleted > 0) parts.push(describeDeleted(deleted))
   if (parts.length === 0) return undefined
 
-  const hint = problems.every(isStored) ? TRY_AGAIN : DROP_MISSING
+  const hint = problems.every(mayBeStored) ? TRY_AGAIN : DROP_MISSING
   return new CliError(parts.join('; '), {exitCode: ExitCode.Partial, hint, result})
 }

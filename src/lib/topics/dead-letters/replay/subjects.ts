@@ -22,7 +22,7 @@ export function findPublishSubject(
   const isCopying = Boolean(config.mirror || config.sources?.length)
   if (!isCopying && !config.subject_transform) return subject
 
-  // This reaches the fewest other consumers.
+  // Publishing to the stream itself reaches fewer other consumers than publishing to its source.
   const direct = findDirectSubject(config, subject)
   if (direct !== undefined) return direct
 
@@ -31,7 +31,7 @@ export function findPublishSubject(
       .find(candidate)
       .some((place) => place.stream.config.name === config.name && place.subject === subject)
   const candidates = new Set(
-    listSubjects(routes, first.config, first.subject, first.source?.stream).filter(arrives),
+    traceSubjectBack(routes, first.config, first.subject, first.source?.stream).filter(arrives),
   )
   const [only] = candidates
   if (only !== undefined && candidates.size === 1) return only
@@ -55,14 +55,21 @@ function listIncoming({subject_transform: transform}: StreamConfig, subject: str
   )
 }
 
+/** A subject that the stream itself listens on, and that it stores as `subject`. */
 function findDirectSubject(config: StreamConfig, subject: string): string | undefined {
   return listIncoming(config, subject).find((one) =>
     config.subjects?.some((pattern) => covers(pattern, one)),
   )
 }
 
-/** @param via the source that a message came from, if that is known */
-function listSubjects(
+/**
+ * Lists the subjects on which a message may have been published, if a stream has it as `subject`.
+ * Goes back through mirrors and sources, until it reaches streams that listen on such a subject.
+ *
+ * @param via the source that the message came from, if that is known
+ * @param passed the streams on the way here, because sources can form a cycle
+ */
+function traceSubjectBack(
   routes: Routes,
   config: StreamConfig,
   subject: string,
@@ -84,7 +91,7 @@ function listSubjects(
     )
     found.push(
       ...subjects.flatMap((one) =>
-        listSubjects(routes, from, one, undefined, [...passed, config.name]),
+        traceSubjectBack(routes, from, one, undefined, [...passed, config.name]),
       ),
     )
   }
