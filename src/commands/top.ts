@@ -28,10 +28,10 @@ import {
 } from '#topics/server/top.ts'
 
 /**
- * The default page size of servers. The order is applied here too, to keep equal connections in
- * place.
+ * At least this many connections are requested, which is the default page size of servers. They are
+ * sorted again here and then cut to --conns, so that connections with equal values stay in place.
  */
-const PAGE = 1024
+const MIN_REQUESTED = 1024
 
 const seconds = numberFlag(
   'SECONDS',
@@ -81,7 +81,8 @@ export default class Top extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(Top)
     const {conns, interval = 1000, output, delimiter} = flags
-    const updates = Number(flags['max-refresh'] ?? 0)
+    // 0 means no limit for the live screen, and two samples for a result that is printed once.
+    const maxUpdates = Number(flags['max-refresh'] ?? 0)
     const hosts = new HostNames()
     const {sort, subs, lookup, raw} = flags
     const view = {sort, subs, lookup, raw, host: hosts.of}
@@ -93,9 +94,14 @@ export default class Top extends NatsCommand {
     const source = flags.monitor
       ? createPortSource(servers)
       : createSystemSource(servers, await this.connect(), timeout.value)
+    // A server without a configured name has a new one after a restart.
     const read = createTopReader(source, name, (old) => nameAfterOutage(servers, old, args.name))
     const next = async () => {
-      const options = {subscriptions: view.subs, sort: view.sort, limit: Math.max(conns, PAGE)}
+      const options = {
+        subscriptions: view.subs,
+        sort: view.sort,
+        limit: Math.max(conns, MIN_REQUESTED),
+      }
       const reading = await read(options)
       if (view.lookup) await hosts.find(reading.connections)
       return reading
@@ -113,12 +119,13 @@ export default class Top extends NatsCommand {
         interrupt: this.interrupt,
         press,
         keys: () => KEYS,
-        count: updates || Infinity,
+        count: maxUpdates || Infinity,
       }
       return showLive(next, (reading) => renderTop(shown(reading), view), options)
     }
 
-    for (let update = 1; update < (updates || 2); update++) {
+    // Rates need an earlier sample. These are all samples except the last, which is printed.
+    for (let update = 1; update < (maxUpdates || 2); update++) {
       await next()
       await delay(interval)
     }

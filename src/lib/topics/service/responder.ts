@@ -63,7 +63,9 @@ class Responder {
   private readonly expired: Promise<void>
   /** The number of requests whose reply was begun. */
   private taken = 0
+  /** Whether a reply failed after the deadline, whose signal kills the program of --command. */
   private hasKilledCommand = false
+  /** Lets `take` continue if it waits because `concurrent` replies are running. */
   private onReplied = () => {}
 
   constructor(nc: NatsConnection, answer: Answerer, options: RespondOptions) {
@@ -83,7 +85,8 @@ class Responder {
     const {backlog} = this
     const {signal, onEnd, reporter} = this.options
     signal.addEventListener('abort', onEnd)
-    // A message without a reply subject uses up the limit of a subscription, so another can follow.
+    // With `count`, the server ends the subscription after that many messages. Those without a
+    // reply subject are not answered, so a further subscription may be needed to reach the count.
     for (let isFirst = true; this.wantsMore; isFirst = false) await this.receive(isFirst)
 
     if (!signal.aborted) onEnd()
@@ -145,7 +148,8 @@ class Responder {
     }
 
     const replied = this.reply(request, this.taken, request.reply)
-    // Send the reply before showing the request.
+    // If the reply was ready at once, nats.js has queued a microtask that writes it to the socket.
+    // Let that run first, so that showing the request does not delay the reply.
     await undefined
     onRequest(request, this.taken++)
 
@@ -158,7 +162,8 @@ class Responder {
     running.add(done)
     if (running.size < concurrent) return
 
-    // Each race of `running` would stay in memory until its slowest request ends.
+    // Wait until one reply ends. `Promise.race(running)` would do that too, but each such race
+    // stays in memory until its slowest request ends.
     await new Promise<void>((resolve) => {
       this.onReplied = resolve
     })
