@@ -153,6 +153,38 @@ test('drop reports messages that remain in a work queue', async () => {
   expect((await servers.nats('dead-letters drop --all --messages --dry-run')).stderr).toBe('')
 })
 
+test('all letters of a long work queue are listed, also if its messages cannot be read', async () => {
+  const config = `
+    authorization {users: [
+      {user: app, password: p}
+      {user: limited, password: p, permissions: {publish: {deny: "$JS.API.STREAM.MSG.GET.LONG"}}}
+    ]}
+    no_auth_user: app`
+  const {nats, url} = await startServer({jetstream: true, config})
+  await nats('dead-letters setup')
+  const app = await connectTo(url)
+  await app.createStream('LONG', {retention: 'workqueue'})
+
+  // These are more messages than are requested at a time.
+  const sequences = Array.from({length: 300}, (_, i) => i + 1)
+  await app.storeNumbers('long.x', sequences.length)
+  const advisory = {stream: 'LONG', consumer: 'C', deliveries: 1, timestamp: new Date()}
+  await app.store(
+    sequences.map((stream_seq) => ({
+      subject: `${GIVEN_UP}.LONG.C`,
+      body: JSON.stringify({...advisory, stream_seq}),
+    })),
+  )
+
+  expect(await nats.json('dead-letters ls')).toMatchObject(
+    sequences.map((sequence) => ({sequence, subject: 'long.x'})),
+  )
+  const problem = expect.stringContaining('not permitted')
+  expect(await nats.json('dead-letters ls --user limited --password p')).toMatchObject(
+    sequences.map((sequence) => ({sequence, stored: true, problem})),
+  )
+})
+
 test('a stream that was created again does not have the messages of the old one', async () => {
   await client.createStream('AGAIN')
   const stored = new Date(Date.now() - 60_000)

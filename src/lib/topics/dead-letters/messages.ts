@@ -91,25 +91,22 @@ async function* readStream(
 ): AsyncGenerator<LetterWithMessage> {
   const bySequence = groupBy(letters, ({sequence}) => sequence)
   const sequences = [...bySequence.keys()]
-  let problem: string | undefined
+  const listLetters = (start: number, end: number) =>
+    sequences.slice(start, end).flatMap((sequence) => bySequence.get(sequence) ?? [])
 
   for (let next = 0; next < sequences.length; ) {
-    const read = problem ?? (await orProblem(() => readBatch(origin, sequences, next, reporter)))
-    // Further requests would fail in the same way, each after the timeout.
-    if (typeof read === 'string') problem = read
-
-    const count = typeof read === 'string' ? sequences.length - next : read.count
-    const part = sequences
-      .slice(next, next + count)
-      .flatMap((sequence) => bySequence.get(sequence) ?? [])
-    next += count
-    if (typeof read === 'string') {
-      yield* part.map((letter) => ({letter, problem: read}))
-    } else {
-      yield* await mapConcurrently(part, CONCURRENCY.requests, (letter) =>
-        findMessage(letter, origin, read, held),
-      )
+    const batch = await orProblem(() => readBatch(origin, sequences, next, reporter))
+    if (typeof batch === 'string') {
+      // Further requests would fail in the same way, each after the timeout.
+      yield* listLetters(next, sequences.length).map((letter) => ({letter, problem: batch}))
+      return
     }
+
+    const batchLetters = listLetters(next, next + batch.count)
+    yield* await mapConcurrently(batchLetters, CONCURRENCY.requests, (letter) =>
+      findMessage(letter, origin, batch, held),
+    )
+    next += batch.count
   }
 }
 
