@@ -2,6 +2,7 @@
 // and messages that it drops. So each copy is read back before its original is deleted. A work
 // queue or interest stream can have passed the copy on by then. It also counts as arrived if a
 // consumer has received it, or if it is found in a stream that takes messages from there.
+// The "entry stream" is the one that stores the subject of the copy, and acknowledges it.
 
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {groupBy} from '#core/base/group.ts'
@@ -56,23 +57,12 @@ export async function readBack(
   before: Ends,
   planned: Consumers,
   reporter: Reporter,
-) {
-  const arrived = new Set<ReplayCopy>()
-  const unconfirmed = new Map<ReplayCopy, Absence>()
-  await forEachConcurrently(acks, CONCURRENCY.requests, async ([copy, ack]) => {
-    const [place] = copy.places
-    const stored = await getMessage(place.api, place.stream.config.name, {seq: ack.seq})
-    const isNew = !ack.duplicate || ack.seq > (before.get(place.key) ?? 0)
-    const isDeleted = !stored && ack.stream === place.stream.config.name
-    if (stored && isCopy(stored, {copy, place})) {
-      arrived.add(copy)
-    } else if (isNew || sharesStreamWithOriginal(copy)) {
-      unconfirmed.set(copy, {sequence: ack.seq, isNew, isDeleted})
-    }
-  })
-
+): Promise<Set<ReplayCopy>> {
+  const {arrived, unconfirmed} = await readAtSequences(acks, before)
   const [first] = unconfirmed.keys()
-  const deadline = performance.now() + (first?.places[0].api.timeout ?? 0)
+  if (!first) return arrived
+
+  const deadline = performance.now() + first.places[0].api.timeout
   const confirm = (copy: ReplayCopy) => {
     arrived.add(copy)
     unconfirmed.delete(copy)
@@ -83,13 +73,38 @@ export async function readBack(
     for (const [copy, absence] of unconfirmed) {
       if (wasReceived(copy, absence, before, consumers)) confirm(copy)
     }
-    for (const copy of await searchNewMessages([...unconfirmed.keys()], before, reporter)) {
-      confirm(copy)
-    }
+    const moved = await searchNewMessages([...unconfirmed.keys()], before, reporter)
+    for (const copy of moved) confirm(copy)
     if (unconfirmed.size > 0) await delay(PAUSE_MS)
   }
 
   return arrived
+}
+
+/**
+ * Looks for each copy in its entry stream, at the sequence of its acknowledgement. Returns those
+ * that are there, and those whose arrival may still be shown in another way. An absent copy of an
+ * earlier run is in neither group if a purge may have deleted it.
+ */
+async function readAtSequences(acks: Map<ReplayCopy, PubAck>, before: Ends) {
+  const arrived = new Set<ReplayCopy>()
+  const unconfirmed = new Map<ReplayCopy, Absence>()
+  await forEachConcurrently(acks, CONCURRENCY.requests, async ([copy, ack]) => {
+    const [entry] = copy.places
+    const {name} = entry.stream.config
+    const stored = await getMessage(entry.api, name, {seq: ack.seq})
+    if (stored && isCopy(stored, {copy, place: entry})) {
+      arrived.add(copy)
+      return
+    }
+
+    const isNew = !ack.duplicate || ack.seq > (before.get(entry.key) ?? 0)
+    const isDeleted = !stored && ack.stream === name
+    if (isNew || sharesStreamWithOriginal(copy)) {
+      unconfirmed.set(copy, {sequence: ack.seq, isNew, isDeleted})
+    }
+  })
+  return {arrived, unconfirmed}
 }
 
 /** What is known of a copy that is not at the sequence of its acknowledgement. */
