@@ -41,6 +41,20 @@ export type ReplayCopy = {
   isRedirected: boolean
 }
 
+/** An original that was followed back through mirrors and sources. */
+type TracedOriginal = {
+  original: OriginalMessage
+  first: OriginalPosition
+  /** The number of mirrors and sources between the first position and the original. */
+  steps: number
+  /** The message ID of its copy. */
+  id: string
+  /** Originals with the same key are the same message. */
+  key: string
+}
+
+const toTraceKey = (id: string, {digest}: OriginalMessage) => `${id} ${digest}`
+
 export const originKey = ({origin}: OriginalMessage): string =>
   streamKey(origin.api, origin.config.name)
 
@@ -83,8 +97,8 @@ export async function planCopies(
 
   // The copy for the first stream also reaches those that copy from it.
   for (const {original, first, id, key} of traced.sort((a, b) => a.steps - b.steps)) {
-    const known = copies.get(key) ?? []
-    const shared = known.find((copy) => copy.isRedirected || reaches(copy, original))
+    const ofMessage = copies.get(key) ?? []
+    const shared = ofMessage.find((copy) => copy.isRedirected || reaches(copy, original))
     if (shared) {
       shared.originals.push(original)
       continue
@@ -95,7 +109,7 @@ export async function planCopies(
     if (!entry) throw refuseSubject(subject, places.gaps)
 
     const size = original.copySize + Buffer.byteLength(id)
-    known.push({
+    ofMessage.push({
       subject,
       id,
       size,
@@ -103,7 +117,7 @@ export async function planCopies(
       originals: [original],
       isRedirected: to !== undefined,
     })
-    copies.set(key, known)
+    copies.set(key, ofMessage)
   }
 
   return [...copies.values()].flat()
@@ -119,11 +133,15 @@ function refuseSubject(subject: string, gaps: string[]): Error {
   )
 }
 
-function traceAll(places: Places, originals: OriginalMessage[], to: string | undefined) {
+function traceAll(
+  places: Places,
+  originals: OriginalMessage[],
+  to: string | undefined,
+): Promise<TracedOriginal[]> {
   return mapConcurrently(originals, CONCURRENCY.requests, async (original) => {
     const {first, steps} = await findFirstPosition(places.routes(original.origin), original)
     const id = createId(first, to)
-    return {original, first, steps, id, key: `${id} ${original.digest}`}
+    return {original, first, steps, id, key: toTraceKey(id, original)}
   })
 }
 
@@ -138,8 +156,8 @@ export function parseId(id: string): {sequence: string; time: number; subject: s
 }
 
 /**
- * Adds the letters that were not selected, but whose consumers receive one of the copies. Replaying
- * these later would deliver the message once more.
+ * Adds to `copies` the letters that were not selected, but whose consumers receive one of them.
+ * Replaying these letters later would deliver the message once more.
  */
 export async function addOtherLetters(
   api: JetStreamApi,
@@ -148,25 +166,9 @@ export async function addOtherLetters(
   all: Letter[],
   reporter: Reporter,
 ) {
-  const selected = copies.flatMap(listLetters)
-  const messages = new Set(selected.map(messageKey))
-  const domains = new Set(selected.map(({domain}) => domain))
-  const shared = copies.filter((copy) => copy.places.length > 1)
-  const streams = new Set(
-    shared.flatMap((copy) => copy.places.map(({stream}) => stream.config.name)),
-  )
-  const isSelected = new Set(selected)
-
-  const others = all
-    .filter((letter) => !isSelected.has(letter))
-    .filter(
-      (letter) =>
-        messages.has(messageKey(letter)) ||
-        (domains.has(letter.domain) && streams.has(letter.stream)),
-    )
-
-  const {originals} = await readOriginals(readMessages(api, others, reporter))
-  const byKey = groupBy(copies, ({id, originals: [{digest}]}) => `${id} ${digest}`)
+  const candidates = listRelatedLetters(copies, all)
+  const {originals} = await readOriginals(readMessages(api, candidates, reporter))
+  const byKey = groupBy(copies, (copy) => toTraceKey(copy.id, copy.originals[0]))
   for (const {original, key} of await traceAll(places, originals, undefined)) {
     const isSame = (one: OriginalMessage) =>
       originKey(one) === originKey(original) && one.sequence === original.sequence
@@ -174,8 +176,27 @@ export async function addOtherLetters(
     if (!copy) continue
 
     const index = copy.originals.findIndex(isSame)
-    const known = copy.originals[index]
-    if (known) copy.originals[index] = {...known, letters: [...known.letters, ...original.letters]}
+    const same = copy.originals[index]
+    if (same) copy.originals[index] = {...same, letters: [...same.letters, ...original.letters]}
     else copy.originals.push(original)
   }
+}
+
+/**
+ * The letters that were not selected, but may be about the message of a copy. They name the same
+ * stream and sequence as a selected letter, or one of several streams that store a copy.
+ */
+function listRelatedLetters(copies: ReplayCopy[], all: Letter[]): Letter[] {
+  const selected = new Set(copies.flatMap(listLetters))
+  const messages = new Set([...selected].map(messageKey))
+  const domains = new Set([...selected].map(({domain}) => domain))
+  const streams = new Set(
+    copies
+      .filter(({places}) => places.length > 1)
+      .flatMap(({places}) => places.map(({stream}) => stream.config.name)),
+  )
+
+  const isRelated = (letter: Letter) =>
+    messages.has(messageKey(letter)) || (domains.has(letter.domain) && streams.has(letter.stream))
+  return all.filter((letter) => !selected.has(letter) && isRelated(letter))
 }

@@ -84,16 +84,14 @@ function traceSubjectBack(
     const from = routes.stream(source.name)?.config
     if (!from || passed.includes(from.name) || (via !== undefined && via !== from.name)) continue
 
-    const subjects = listTransforms(source).flatMap((transform) =>
-      listIncoming(config, subject).flatMap(
-        (incoming) => reverseTransform(transform, incoming) ?? [],
-      ),
-    )
-    found.push(
-      ...subjects.flatMap((one) =>
-        traceSubjectBack(routes, from, one, undefined, [...passed, config.name]),
-      ),
-    )
+    // The stream's transform is applied after that of the source, so it is reversed first.
+    for (const transform of listTransforms(source)) {
+      for (const incoming of listIncoming(config, subject)) {
+        const inSource = reverseTransform(transform, incoming)
+        if (inSource === undefined) continue
+        found.push(...traceSubjectBack(routes, from, inSource, undefined, [...passed, config.name]))
+      }
+    }
   }
 
   return found
