@@ -73,11 +73,11 @@ export default class DeadLettersDrop extends NatsCommand {
     const {stores, read} = await select(api)
 
     const items: Item[] = []
-    let stuck = 0
+    const stuck = new Set<string>()
     for await (const found of read()) {
       const {letter, origin, held} = found
       if (flags.messages) checkReachable(found)
-      else if (origin?.config.retention === 'workqueue') stuck++
+      else if (origin?.config.retention === 'workqueue') stuck.add(messageKey(letter))
       items.push({letter, origin: flags.messages ? origin : undefined, held})
     }
 
@@ -91,9 +91,9 @@ export default class DeadLettersDrop extends NatsCommand {
       return result
     }
 
-    if (stuck > 0) {
+    if (stuck.size > 0) {
       this.notice(
-        `Work queues keep ${counted(stuck, 'message')} that no consumer receives: add --messages to delete these, too`,
+        `Work queues keep ${counted(stuck.size, 'message')} that no consumer receives: add --messages to delete these, too`,
       )
     }
 

@@ -153,6 +153,15 @@ test('drop reports messages that remain in a work queue', async () => {
   expect((await servers.nats('dead-letters drop --all --messages --dry-run')).stderr).toBe('')
 })
 
+test('drop counts a message in a work queue once, even if it has two dead letters', async () => {
+  await client.createStream('TWICE', {retention: 'workqueue'})
+  await client.storeNumbers('twice.x', 1)
+  await giveUp('TWICE', 'OLD', 1)
+  await giveUp('TWICE', 'NEW', 1)
+  const {stderr} = await servers.nats('dead-letters drop --all --dry-run')
+  expect(stderr).toContain('Work queues keep 1 message that')
+})
+
 test('all letters of a long work queue are listed, also if its messages cannot be read', async () => {
   const config = `
     authorization {users: [
