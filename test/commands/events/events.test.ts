@@ -171,6 +171,26 @@ test('--account, --about, --severity and --filter select events', async () => {
   }
 })
 
+test('--about does not select requests for a consumer with the name of the stream', async () => {
+  const requests = [
+    '$JS.API.CONSUMER.INFO.ORDERS.MAIL',
+    '$JS.hub.API.CONSUMER.DURABLE.CREATE.ORDERS.MAIL',
+    '$JS.API.CONSUMER.CREATE.ORDERS.C.orders.MAIL',
+    '$JS.API.CONSUMER.LEADER.STEPDOWN.MAIL.C',
+    '$JS.API.ACCOUNT.STREAM.MOVE.APP.MAIL',
+    '$JS.API.STREAM.INFO.MAIL',
+  ]
+  const running = await follow('--subjects requests --no-srv-advisory --short --about MAIL')
+  await app.publish(
+    ...requests.map((subject) => ({
+      subject: 'requests',
+      data: JSON.stringify({...AUDIT, subject}),
+    })),
+  )
+  await running.waitFor('stdout', /STREAM\.INFO\.MAIL/)
+  expect((await outputOf(running)).match(/\$JS\S+/g)).toEqual(requests.slice(3))
+})
+
 test('reads stored events of a stream, then new ones', async () => {
   await app.createStream('EVENTS', {subjects: ['$JS.EVENT.ADVISORY.STREAM.>']})
   await app.createStream('FIRST')

@@ -107,10 +107,18 @@ function accountsIn({value}: Event): string[] {
   return [account, ...all].filter(Boolean)
 }
 
+/** Captures the stream in a request such as `$JS.API.CONSUMER.INFO.ORDERS.C1`. */
+const STREAM_REQUEST =
+  /^\$JS\.(?:[^.]+\.)?API\.(?:STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.[A-Z_]+\.([^.]+)/
+
 /** Whether an event concerns a stream, one of its consumers, or an API request for it. */
 function isAbout({value}: Event, name: string): boolean {
   const {stream, subject} = fitToModel(value, {stream: '', subject: ''})
-  return stream === name || subject.split('.').includes(name)
+  if (stream === name) return true
+
+  const request = STREAM_REQUEST.exec(subject)
+  // In other subjects, the position of the stream is not known.
+  return request ? request[1] === name : subject.split('.').includes(name)
 }
 
 export type EventWriter = Recipient & Receiver & {end(): Promise<void>}
