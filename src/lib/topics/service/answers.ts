@@ -34,7 +34,7 @@ export type Answerer = (
   signal: AbortSignal,
 ) => ResponderAnswer | Promise<ResponderAnswer>
 
-/** Maximum number of commands that run at the same time. */
+/** Maximum number of commands that run at the same time for one subject or endpoint. */
 export const MAX_COMMANDS = 16
 
 /**
