@@ -14,7 +14,7 @@ import {
 } from '#core/flags/flags.ts'
 import {writePrivateFile} from '#core/os/files.ts'
 import {askChoice, askText} from '#core/output/prompt/ask.ts'
-import {basics, type TemplateName, templates} from '#topics/server/templates.ts'
+import {basicConfig, type TemplateName, templates} from '#topics/server/templates.ts'
 import {
   chooseStoredOperator,
   chooseTlsFiles,
@@ -103,7 +103,7 @@ export default class ServerGenerate extends NatsCommand {
     } else {
       const [server] = servers
       const operatorConfig = await renderStoredOperator(this.reporter, storedOperator, flags)
-      files = {[`${server.name}.conf`]: basics(server) + operatorConfig}
+      files = {[`${server.name}.conf`]: basicConfig(server) + operatorConfig}
     }
 
     const existing = Object.keys(files).filter((file) => existsSync(join(folder, file)))

@@ -12,7 +12,7 @@ export default class AccountReportConnections extends ReportCommand {
   static override commonFlags = ['sort', 'top', 'subject', 'username', 'state', 'watch']
   static override flags = {...connectionFlags, ...viewFlags}
 
-  protected override readonly account = 'own'
+  protected override readonly askedAs = 'own'
 
   async run() {
     const {flags} = await this.parse(AccountReportConnections)

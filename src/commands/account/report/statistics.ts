@@ -63,7 +63,7 @@ export default class AccountReportStatistics extends ReportCommand {
   static override examples = examples('', '--csv')
   static override flags = viewFlags
 
-  protected override readonly account = 'own'
+  protected override readonly askedAs = 'own'
 
   async run() {
     const {flags} = await this.parse(AccountReportStatistics)

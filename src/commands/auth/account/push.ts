@@ -10,32 +10,32 @@ import {counted} from '#core/output/human.ts'
 import {describeDifferences} from '#topics/auth/differences.ts'
 import {ResolverCommand} from '#topics/auth/resolver/command.ts'
 import {
-  checkSigner,
   choosePushQuestion,
-  comparePushed,
+  describePushChanges,
   describeTakenBack,
   findTrustedKeys,
   isNewer,
   listDistrusting,
+  markUntrustedSigner,
   type TrustedKeys,
 } from '#topics/auth/resolver/push-review.ts'
 import {
+  explainKeptRevocation,
+  explainLateDeletion,
+  explainSigningError,
   needsReissue,
   reissue,
   suggestReissue,
   undoesRevocation,
-  withKeptRevocation,
-  withLateDeletion,
-  withSigningError,
 } from '#topics/auth/resolver/reissue.ts'
 import {
   type Audience,
-  listOthers,
+  listAccountsOnlyOnServers,
   lookUp,
   push,
   type ResolvedAccount,
-  type StoredVersion,
   type Update,
+  type VersionOnServers,
 } from '#topics/auth/resolver/resolver.ts'
 import {shownTime} from '#topics/auth/show/render.ts'
 import {accountArg, chooseAccount, chooseOperator, operatorFlag} from '#topics/auth/store/select.ts'
@@ -53,7 +53,7 @@ type PushFlags = {all?: boolean; show?: boolean; force?: boolean; 'dry-run'?: bo
 /** Instead of a version, `lookUp` returns this if no server has a resolver that stores accounts. */
 const NO_STORING_RESOLVER = 'memory'
 
-const isOnServers = (version: StoredVersion): version is ResolvedAccount =>
+const isOnServers = (version: VersionOnServers): version is ResolvedAccount =>
   version !== undefined && version !== NO_STORING_RESOLVER
 
 export default class AuthAccountPush extends ResolverCommand {
@@ -161,7 +161,7 @@ export default class AuthAccountPush extends ResolverCommand {
 
   private async showDifferences(target: Target, accounts: Account[], flags: PushFlags) {
     const differences: {[account: string]: string[]} = {}
-    const differing: {account: Account; serverVersion: StoredVersion}[] = []
+    const differing: {account: Account; serverVersion: VersionOnServers}[] = []
     for (const account of accounts) {
       const serverVersion = await lookUp(target, account.claims.sub)
       const distrusting = listDistrusting(account, target.trusted).join(', ')
@@ -169,7 +169,7 @@ export default class AuthAccountPush extends ResolverCommand {
         this.warn(`the signing key of account ${account.name} is unknown to ${distrusting}`)
       }
 
-      const lines = comparePushed(account, serverVersion)
+      const lines = describePushChanges(account, serverVersion)
       if (lines.length === 0) continue
 
       setKey(differences, account.name, lines)
@@ -184,7 +184,7 @@ export default class AuthAccountPush extends ResolverCommand {
 
   /** Returns the accounts that the store lacks, or undefined if the user may not list them. */
   private async warnOfOnlyOnServers(audience: Audience, accounts: Account[]) {
-    const others = await listOthers(
+    const others = await listAccountsOnlyOnServers(
       audience,
       accounts.map(({claims}) => claims.sub),
     )
@@ -199,7 +199,7 @@ export default class AuthAccountPush extends ResolverCommand {
   private async pushAndReport(
     target: Target,
     account: Account,
-    serverVersion: StoredVersion,
+    serverVersion: VersionOnServers,
     flags: PushFlags,
   ): Promise<Pushed> {
     const firstUpdates = await this.send(target, account, flags)
@@ -229,17 +229,17 @@ export default class AuthAccountPush extends ResolverCommand {
    * reissues the account and sends it again.
    *
    * @param updates the answers to the first attempt
-   * @returns the final answers. The `with…` functions only replace the messages of refusals.
+   * @returns the final answers. The `explain…` functions only replace the messages of refusals.
    */
   private async reissueIfRefused(
     target: Target,
     account: Account,
-    serverVersion: StoredVersion,
+    serverVersion: VersionOnServers,
     updates: Update[],
     flags: PushFlags,
   ): Promise<Update[]> {
     if (flags.all && undoesRevocation(account, serverVersion)) {
-      return withKeptRevocation(updates, account)
+      return explainKeptRevocation(updates, account)
     }
 
     // With --all or a newer version, the user has answered a question by now.
@@ -251,10 +251,10 @@ export default class AuthAccountPush extends ResolverCommand {
     try {
       reissued = await reissue(target, account, updates, serverVersion)
     } catch (error) {
-      return withSigningError(updates, error)
+      return explainSigningError(updates, error)
     }
     this.inform(`signed account ${account.name} again, because the servers refuse an older JWT`)
-    return withLateDeletion(await this.send(target, reissued, flags))
+    return explainLateDeletion(await this.send(target, reissued, flags))
   }
 
   /** A server that does not trust the signing key counts as failed, even if it reports success. */
@@ -263,7 +263,7 @@ export default class AuthAccountPush extends ResolverCommand {
     if (flags.show) this.log(`Account JWT for ${name}\n\n${jwt}\n`)
     this.log(`Updating account ${name} (${claims.sub}) on ${target.names.length} server(s)\n`)
     const responses = await push(target, jwt, claims.sub)
-    return responses.map((update) => checkSigner(update, account, target.trusted))
+    return responses.map((update) => markUntrustedSigner(update, account, target.trusted))
   }
 }
 

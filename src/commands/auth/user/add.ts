@@ -13,7 +13,7 @@ import {isStdout} from '#core/os/files.ts'
 import {askText, checkWith} from '#core/output/prompt/ask.ts'
 import {
   applyUserFlags,
-  isLimiting,
+  hasLimitFlags,
   NO_LIMITS,
   userFlags,
   userGroups,
@@ -62,14 +62,14 @@ export default class AuthUserAdd extends AccountCommand {
     this.checkOutputFile(flags.credential)
     // A signing key with a template is a role, which sets all limits of its users.
     const signingKey = flags.key === undefined ? undefined : findRole(account, flags.key)
-    if (signingKey?.template && isLimiting(flags)) {
+    if (signingKey?.template && hasLimitFlags(flags)) {
       throw new UsageError(
         `the role ${signingKey.role} sets the permissions, so no other permission flag is allowed`,
         'leave out --key, or the other flags',
       )
     }
     if (flags.credential !== undefined) refuseExisting(flags.credential, flags.force)
-    const asked = signingKey || flags.defaults || isLimiting(flags) ? {} : await askSubjects()
+    const asked = signingKey || flags.defaults || hasLimitFlags(flags) ? {} : await askSubjects()
     const limits = signingKey?.template ? {} : {...NO_LIMITS, payload: MAX_PAYLOAD}
     if (!signingKey?.template) applyUserFlags(limits, {...flags, ...asked})
 

@@ -5,7 +5,7 @@ import {isStdout} from '#core/os/files.ts'
 import {
   applyUserFlags,
   clearPermissions,
-  isLimiting,
+  hasLimitFlags,
   NO_PERMISSIONS,
   userFlags,
   userGroups,
@@ -42,7 +42,7 @@ export default class AuthUserEdit extends NatsCommand {
     this.checkOutputFile(flags.credential)
     const user = await chooseUser(this.reporter, args, flags.operator)
     const role = findUserRole(user)
-    if (role && (isLimiting(flags) || flags['clear-permissions'])) {
+    if (role && (hasLimitFlags(flags) || flags['clear-permissions'])) {
       throw new UsageError(
         `the permissions of user ${user.name} come from the role ${role.role}`,
         'create a user without --key, or with another role',

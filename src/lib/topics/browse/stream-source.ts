@@ -17,7 +17,7 @@ import {createObserver} from '#core/jetstream/health/progress/observe.ts'
 import {createSample, type StreamObservation} from '#core/jetstream/health/progress/sample.ts'
 import {type Problem, worstFirst} from '#core/output/layout/findings.ts'
 import {findProblems, URGENT} from '#topics/diagnosis/lint/catalog.ts'
-import {createLintSetup} from '#topics/diagnosis/lint/setup.ts'
+import {createStreamFacts} from '#topics/diagnosis/lint/setup.ts'
 import {type Item, type ListSource, matchesFilter, type SortOrders, sortBy} from './list.ts'
 import {trackRates} from './rows.ts'
 
@@ -188,7 +188,7 @@ export function findWorstProblem(stream: StreamSnapshot): Problem | undefined {
   // `readConsumers` leaves `created` empty for a consumer that cannot be reached.
   const silent = consumers.find(({created}) => !created)
   if (silent) return {severity: 'critical', evidence: `${silent.name} cannot be reached`}
-  const setup = createLintSetup(info, consumers, {observation, origin})
+  const setup = createStreamFacts(info, consumers, {observation, origin})
   const [worst] = worstFirst(findProblems(setup, URGENT))
   if (!worst) return undefined
   const {severity, consumer, evidence} = worst

@@ -69,7 +69,7 @@ export abstract class ReportCommand extends NatsCommand {
   static override goClient: GoCompatibility = {successes: [ExitCode.Partial]}
 
   /** Whose view the report shows: that of the system account, of the user's account, or either. */
-  protected readonly account: AskedAs = 'either'
+  protected readonly askedAs: AskedAs = 'either'
 
   static override contradictions = [{csv: ['json', 'watch'], archive: ['watch']}]
 
@@ -84,7 +84,7 @@ export abstract class ReportCommand extends NatsCommand {
     limit: number | undefined,
     create: (ask: AskForReport, unchecked: ReadonlySet<string>) => Promise<ServerReport<T>>,
   ) {
-    const servers = await this.servers(flags, this.account)
+    const servers = await this.servers(flags, this.askedAs)
     // `notes` is for --watch, which shows missing servers with the warnings instead of failing.
     const round = async () => {
       const faults: AnswerFault[] = []

@@ -38,7 +38,7 @@ export const templates: Record<TemplateName, Template> = {
     async create([server], choices) {
       const {accounts, contexts} = await createAccounts(formatUrl(server), choices)
       const noAuthUser = isLocal(server.host) ? 'no_auth_user: app\n' : ''
-      return {[`${server.name}.conf`]: basics(server) + accounts + noAuthUser, ...contexts}
+      return {[`${server.name}.conf`]: basicConfig(server) + accounts + noAuthUser, ...contexts}
     },
   },
   cluster: {
@@ -61,7 +61,7 @@ export const templates: Record<TemplateName, Template> = {
   ]
 }
 `
-        return [`${server.name}.conf`, `${basics(server)}${cluster}\n${accounts}`]
+        return [`${server.name}.conf`, `${basicConfig(server)}${cluster}\n${accounts}`]
       })
       return {...Object.fromEntries(files), ...contexts}
     },
@@ -87,8 +87,8 @@ export const templates: Record<TemplateName, Template> = {
 `
 
       return {
-        [`${hub.name}.conf`]: `${basics(hub, 'hub')}${listener}\n${accounts}`,
-        [`${leaf.name}.conf`]: `${basics(leaf, 'leaf')}${remote}\n${accounts}`,
+        [`${hub.name}.conf`]: `${basicConfig(hub, 'hub')}${listener}\n${accounts}`,
+        [`${leaf.name}.conf`]: `${basicConfig(leaf, 'leaf')}${remote}\n${accounts}`,
         'hub.json': context('app', formatUrl(hub)),
         ...contexts,
       }
@@ -108,7 +108,7 @@ export const templates: Record<TemplateName, Template> = {
         })
 
       return {
-        [`${server.name}.conf`]: `${basics(server)}${config}`,
+        [`${server.name}.conf`]: `${basicConfig(server)}${config}`,
         'app.json': context('app'),
         'sys.json': context('sys'),
         ...creds,
@@ -138,7 +138,7 @@ authorization {
 
       const login = {url: formatUrl(server), user: 'auth', password}
       return {
-        [`${server.name}.conf`]: basics(server) + accounts + callout,
+        [`${server.name}.conf`]: basicConfig(server) + accounts + callout,
         'issuer.nk': Buffer.from(issuer.getSeed()).toString(),
         'auth.json': contextToText({...emptyContext, ...login}),
         ...contexts,
@@ -158,7 +158,7 @@ authorization {
   key_file: ${JSON.stringify(resolve(choices.key!))}
 }
 `
-      return {[`${server.name}.conf`]: `${basics(server)}${tls}\n${accounts}`, ...contexts}
+      return {[`${server.name}.conf`]: `${basicConfig(server)}${tls}\n${accounts}`, ...contexts}
     },
   },
 }
@@ -174,7 +174,7 @@ const isLocal = (host: string) => /^(localhost|127\..*)$/.test(host)
 const toListenHost = (host: string) => (isLocal(host) ? host : '0.0.0.0')
 
 /** The first part of each configuration. */
-export function basics({name, host, port}: TemplateServer, domain?: string): string {
+export function basicConfig({name, host, port}: TemplateServer, domain?: string): string {
   return `server_name: "${name}"
 listen: "${toListenHost(host)}:${port}"
 

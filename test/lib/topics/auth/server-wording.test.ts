@@ -1,7 +1,7 @@
 // Server 2.15.4 has other words than earlier ones.
 import {expect, test} from 'vitest'
 import {explainReason} from '#topics/auth/callout/watch.ts'
-import {checkSigner} from '#topics/auth/resolver/push-review.ts'
+import {markUntrustedSigner} from '#topics/auth/resolver/push-review.ts'
 import type {Account} from '#topics/auth/store/store.ts'
 
 test.each([
@@ -18,5 +18,5 @@ test.each([
   ['jwt validation failed', 'jwt validation failed'],
 ])('the refusal "%s" of a push is explained', (message, wanted) => {
   const account = {claims: {iss: 'OKEY'}, operator: {name: 'O'}} as Account
-  expect(checkSigner({server: 'N1', ok: false, message}, account).message).toContain(wanted)
+  expect(markUntrustedSigner({server: 'N1', ok: false, message}, account).message).toContain(wanted)
 })

@@ -6,7 +6,12 @@ import {leadsWithDeletion} from '#support/program/advice.ts'
 import {completeAdvice} from '#topics/diagnosis/lint/advice/complete.ts'
 import {findProblems, LINT_CHECKS, type StreamCheckName} from '#topics/diagnosis/lint/catalog.ts'
 import type {LintProblem} from '#topics/diagnosis/lint/checks/check.ts'
-import {CONSUMER, createLintSetup, STREAM, type StreamFacts} from '#topics/diagnosis/lint/setup.ts'
+import {
+  CONSUMER,
+  createStreamFacts,
+  STREAM,
+  type StreamFacts,
+} from '#topics/diagnosis/lint/setup.ts'
 
 const SINGLE = {name: '', leader: 'N1', replicas: []}
 const sourcing = (name: string) => ({name, config: {sourcing: true}})
@@ -125,7 +130,7 @@ function toSetup({
     config: {...CONSUMER_INFO.config, ...config},
   }))
 
-  return createLintSetup(stream as StreamInfo, all, {
+  return createStreamFacts(stream as StreamInfo, all, {
     twins,
     starts,
     orphans,
@@ -672,7 +677,7 @@ test.each([
 
 test('a problem is left out if another check describes it better, but never a critical one', () => {
   const found = (consumer: object) => {
-    const setup = createLintSetup(STREAM_INFO as StreamInfo, [{...CONSUMER_INFO, ...consumer}])
+    const setup = createStreamFacts(STREAM_INFO as StreamInfo, [{...CONSUMER_INFO, ...consumer}])
     return findProblems(setup, ['blocked', 'ack-pending', 'redelivered', 'ack-wait']).map(
       ({check}) => check,
     )

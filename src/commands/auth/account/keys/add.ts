@@ -3,7 +3,7 @@ import {Args, examples, Flags, textOrNoneFlag, withGroups} from '#core/flags/fla
 import {askText} from '#core/output/prompt/ask.ts'
 import {
   applyUserFlags,
-  isLimiting,
+  hasLimitFlags,
   NO_LIMITS,
   userFlags,
   userGroups,
@@ -44,7 +44,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
   async run(): Promise<Role | {key: string}> {
     const {args, flags, account} = await this.parseAccount(AuthAccountKeysAdd)
     if (flags.plain || flags.unscoped) {
-      if (args.role !== undefined || isLimiting(flags)) {
+      if (args.role !== undefined || hasLimitFlags(flags)) {
         const flag = flags.plain ? '--plain' : '--unscoped'
         throw new UsageError(`${flag}: a key without a role cannot have a name or permissions`)
       }

@@ -100,7 +100,7 @@ function parseHours(text: string): {start: string; end: string} {
 export const NO_LIMITS: UserLimits = {subs: -1, data: -1, payload: -1}
 
 /** Whether a flag for a permission or limit is given. */
-export const isLimiting = (flags: UserFlags): boolean =>
+export const hasLimitFlags = (flags: UserFlags): boolean =>
   Object.keys(userFlags).some((name) => flags[name as keyof UserFlags] !== undefined)
 
 /**

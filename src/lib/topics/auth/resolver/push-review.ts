@@ -11,17 +11,17 @@ import {shownTime} from '../show/render.ts'
 import {descendsFrom, isEditedHere} from '../store/lineage.ts'
 import {listSigningKeys} from '../store/select.ts'
 import type {Account} from '../store/store.ts'
-import {getIssueTime, type ResolvedAccount, type StoredVersion, type Update} from './resolver.ts'
+import {getIssueTime, type ResolvedAccount, type Update, type VersionOnServers} from './resolver.ts'
 
 // Compares an account in the store with its version on the servers, to say what a push does.
 // Servers do not say that themselves: before 2.15.4 they store any version, signed by any key.
 
 /** Whether the version on the servers was issued later than the account in the store. */
-export const isNewer = (onServers: StoredVersion, account: Account): boolean =>
+export const isNewer = (onServers: VersionOnServers, account: Account): boolean =>
   getIssueTime(onServers) > getIssueTime(account)
 
 /** The lines that say how an account differs from the servers' version. */
-export function comparePushed(account: Account, onServers: StoredVersion): string[] {
+export function describePushChanges(account: Account, onServers: VersionOnServers): string[] {
   if (onServers === 'memory') return ['not compared, because no server stores accounts']
   if (!onServers) return ['new']
 
@@ -110,7 +110,11 @@ export const listDistrusting = ({claims}: Account, trusted: TrustedKeys = new Ma
  * Turns the update of a server that does not trust the account's signer into a failure that says
  * what to do. Such a server refuses the JWT. Before 2.15.4 it reports success, but ignores the JWT.
  */
-export function checkSigner(update: Update, account: Account, trusted?: TrustedKeys): Update {
+export function markUntrustedSigner(
+  update: Update,
+  account: Account,
+  trusted?: TrustedKeys,
+): Update {
   const isIgnored = update.ok && listDistrusting(account, trusted).includes(update.server)
   if (!isIgnored && !update.message.includes('issuer is not trusted')) return update
 

@@ -14,8 +14,8 @@ import {
   type Audience,
   findLatestIssue,
   getIssueTime,
-  type StoredVersion,
   type Update,
+  type VersionOnServers,
 } from './resolver.ts'
 
 /** Also true if the JWT is older than a deletion. */
@@ -32,7 +32,7 @@ export const needsReissue = (updates: Update[], isGivenByName: boolean): boolean
   updates.some(isRefusedAsOutdated) && (isGivenByName || !updates.some(isRefusedAsDeleted))
 
 /** Whether a revoked user or activation token would be valid again. */
-export function undoesRevocation({claims: {nats}}: Account, before: StoredVersion): boolean {
+export function undoesRevocation({claims: {nats}}: Account, before: VersionOnServers): boolean {
   if (!before || before === 'memory') return false
   const {revocations, exports = []} = before.claims.nats
   const tokens = exports.flatMap((old) =>
@@ -47,7 +47,7 @@ export function undoesRevocation({claims: {nats}}: Account, before: StoredVersio
  * Explains the refusals of an account whose push would undo a revocation. The new message no longer
  * counts as a refusal of an outdated JWT, so `needsReissue` is false for the result.
  */
-export function withKeptRevocation(updates: Update[], {name}: Account): Update[] {
+export function explainKeptRevocation(updates: Update[], {name}: Account): Update[] {
   const pull = shellLine`nats auth account pull ${name} --save`
   const push = shellLine`nats auth account push ${name} --force`
   const message = `it has a newer version with a revocation that this store lacks; get that version with \`${pull}\`, or undo the revocation with \`${push}\``
@@ -65,7 +65,7 @@ export function suggestReissue(updates: Update[]): string | undefined {
 }
 
 /** Replaces the refusals with the reason why the account could not be signed again. */
-export function withSigningError(updates: Update[], error: unknown): Update[] {
+export function explainSigningError(updates: Update[], error: unknown): Update[] {
   const {message, hint = 'push it again'} = describeError(error)
   const reason = `it needs a JWT with a later time, but ${message}; ${hint}`
   return updates.map((update) =>
@@ -77,7 +77,7 @@ export function withSigningError(updates: Update[], error: unknown): Update[] {
  * Explains the responses to a reissued account. If a server still refuses it as deleted, the
  * deletion is dated in the future.
  */
-export const withLateDeletion = (updates: Update[]): Update[] =>
+export const explainLateDeletion = (updates: Update[]): Update[] =>
   updates.map((update) =>
     isRefusedAsDeleted(update) ? {...update, message: LATE_DELETION} : update,
   )
@@ -95,7 +95,7 @@ export async function reissue(
   audience: Audience,
   account: Account,
   refusals: Update[],
-  before: StoredVersion,
+  before: VersionOnServers,
 ): Promise<Account> {
   const {sub, iat = 0} = account.claims
   // Servers do not say when an account was deleted: in the past, or at the time of its JWT.

@@ -136,13 +136,13 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
 export type ResolvedAccount = {jwt: string; claims: Claims<AccountClaims>}
 
 /** An account on the servers: undefined if they lack it, `memory` if no server stores accounts. */
-export type StoredVersion = ResolvedAccount | undefined | 'memory'
+export type VersionOnServers = ResolvedAccount | undefined | 'memory'
 
 /** In seconds; 0 without a version. */
-export const getIssueTime = (stored: StoredVersion): number =>
+export const getIssueTime = (stored: VersionOnServers): number =>
   stored === 'memory' ? 0 : Number(stored?.claims.iat ?? 0)
 
-export async function lookUp(audience: Audience, key: string): Promise<StoredVersion> {
+export async function lookUp(audience: Audience, key: string): Promise<VersionOnServers> {
   const responses = await requestFromServers(
     audience,
     `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`,
@@ -190,7 +190,7 @@ export async function query(audience: Audience, wanted: string): Promise<Resolve
  *
  * @returns undefined if the user may not list them
  */
-export async function listOthers(audience: Audience, excludedKeys: string[]) {
+export async function listAccountsOnlyOnServers(audience: Audience, excludedKeys: string[]) {
   // This is null if the request is denied, and undefined if no server stores accounts.
   const keys = await listKeys(audience).catch((error) => {
     if (!isDenied(error)) throw error

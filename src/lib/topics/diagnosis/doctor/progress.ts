@@ -11,7 +11,7 @@ import {NOT_CHECKED, type Note} from '#core/output/layout/findings.ts'
 import {mayBeTooLarge} from '#core/system-api/answer.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 import {findProblems, PROGRESS_CHECKS} from '../lint/catalog.ts'
-import {createLintSetup} from '../lint/setup.ts'
+import {createStreamFacts} from '../lint/setup.ts'
 import {
   consumerTitle,
   formatStreamTitle,
@@ -50,7 +50,7 @@ export async function addSecondSample(system: System, servers: Servers, checks: 
     if (!sample) continue
 
     const observation = {...sample, earlier: toSample(stream)}
-    const setup = createLintSetup(sample.info, sample.consumers, {observation})
+    const setup = createStreamFacts(sample.info, sample.consumers, {observation})
     stream.problems = [
       ...stream.problems.filter(({check}) => !PROGRESS_CHECKS.some((own) => own === check)),
       ...findProblems(setup, [...PROGRESS_CHECKS]),

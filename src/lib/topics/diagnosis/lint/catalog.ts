@@ -9,7 +9,7 @@ import {QUEUE_CHECKS} from './checks/queues.ts'
 import {REPLICATION_CHECKS} from './checks/replication.ts'
 import {SETTING_CHECKS} from './checks/settings.ts'
 import {STORAGE_CHECKS} from './checks/storage.ts'
-import {createLintSetup, type StreamFacts} from './setup.ts'
+import {createStreamFacts, type StreamFacts} from './setup.ts'
 
 const CHECKS = {
   ...COPY_CHECKS,
@@ -149,12 +149,12 @@ const ALWAYS_WRONG = listChecks(({isAlwaysWrong}) => isAlwaysWrong)
  */
 export function streamAdvice(info: StreamInfo, before?: StreamInfo): string[] {
   const known = before ? streamAdvice(before) : []
-  return adviceOn(createLintSetup(info, [])).filter((advice) => !known.includes(advice))
+  return adviceOn(createStreamFacts(info, [])).filter((advice) => !known.includes(advice))
 }
 
 /** Warnings about the configuration of a consumer. */
 export const consumerAdvice = (info: ConsumerInfo): string[] =>
-  adviceOn(createLintSetup(readStreamInfo({config: {name: info.stream_name}}), [info]))
+  adviceOn(createStreamFacts(readStreamInfo({config: {name: info.stream_name}}), [info]))
 
 const adviceOn = (setup: StreamFacts): string[] =>
   findProblems(setup, ALWAYS_WRONG).map(({check, consumer, evidence}) => {

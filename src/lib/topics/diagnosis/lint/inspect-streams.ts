@@ -34,7 +34,7 @@ import {fitToModel} from '#core/system-api/conform.ts'
 import {ABANDONED_UPLOAD_MS, findOrphanedChunks, type Orphan} from '#topics/object/contents.ts'
 import {hasUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {PROGRESS_CHECKS} from './catalog.ts'
-import {createLintSetup, type ExtraFacts, ORIGIN, type StreamFacts, type Twin} from './setup.ts'
+import {createStreamFacts, type ExtraFacts, ORIGIN, type StreamFacts, type Twin} from './setup.ts'
 
 /** How much was checked, and what was not. */
 type Coverage = {
@@ -140,7 +140,7 @@ export async function inspectStreams(
     : samples
   for (const [i, {sample, ...facts}] of found.entries()) {
     const more = {...facts, observation: observations[i]}
-    onStream(createLintSetup(sample.info, sample.consumers, more), sample.info)
+    onStream(createStreamFacts(sample.info, sample.consumers, more), sample.info)
   }
   return coverage
 }

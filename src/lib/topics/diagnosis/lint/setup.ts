@@ -149,7 +149,7 @@ export type ExtraFacts = Pick<StreamFacts, 'twins' | 'starts' | 'orphans'> & {
   origin: StreamInfo
 }
 
-export function createLintSetup(
+export function createStreamFacts(
   info: StreamInfo,
   consumers: ConsumerInfo[],
   more: Partial<ExtraFacts> = {},

@@ -14,7 +14,7 @@ import {bytes, counted, duration, serverClock} from '#core/output/human.ts'
 import type {Finding, ObjectProblem} from '#core/output/layout/findings.ts'
 import {completeAdvice} from '../lint/advice/complete.ts'
 import {LINT_CHECKS, type StreamCheckName} from '../lint/catalog.ts'
-import {createLintSetup} from '../lint/setup.ts'
+import {createStreamFacts} from '../lint/setup.ts'
 import {
   describeCertificateExpiry,
   describeOpenMonitoring,
@@ -398,7 +398,7 @@ function problemsOfStream(
   const problems = stream.problems.filter((problem) => problem.check === check)
   if (problems.length === 0 || !stream.info) return []
 
-  const setup = createLintSetup(stream.info, [...stream.consumers.values()])
+  const setup = createStreamFacts(stream.info, [...stream.consumers.values()])
   const version = findVersion(system, stream)
   return problems.map((problem) => {
     const {consumer, evidence, severity, commands} = problem

@@ -15,7 +15,7 @@ import type {AnswerFault, ServerInfo, ServerResponse} from '#core/system-api/ans
 import {fitEachToModel, fitToModel} from '#core/system-api/conform.ts'
 import type {ServerQuestion} from '#core/system-api/servers.ts'
 import {findProblems, type LintFinding, URGENT} from '../lint/catalog.ts'
-import {createLintSetup} from '../lint/setup.ts'
+import {createStreamFacts} from '../lint/setup.ts'
 import {GROUP, readVariables, type ServerFacts, type Space, space} from '../server-facts.ts'
 import {monitorConsumer, monitorStream} from '../thresholds/monitor.ts'
 import {type CheckStatus, type Follower, readFollower} from '../thresholds/status.ts'
@@ -374,7 +374,7 @@ const findUrgentProblems = (
   origin?: StreamInfo,
 ): LintFinding[] =>
   info && !name.startsWith('$')
-    ? findProblems(createLintSetup(info, [...consumers.values()], {origin}), URGENT)
+    ? findProblems(createStreamFacts(info, [...consumers.values()], {origin}), URGENT)
     : []
 
 /** The origins of the mirrors that copy within their account. */
