@@ -34,4 +34,5 @@ test('a JWT with an expiry of 0 does not expire, as for servers', async () => {
   const explain = `auth explain ${file('stores', 'O', 'accounts', 'APP', 'users', 'app.jwt')}`
   expect(await json(explain)).toMatchObject({valid: true})
   expect((await run(explain))[0]).toContain('Valid: always')
+  expect((await run('auth user credential - app APP'))[0]).toContain('BEGIN NATS USER JWT')
 })

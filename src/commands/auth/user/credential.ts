@@ -42,7 +42,7 @@ export default class AuthUserCredential extends NatsCommand {
         hint: `to restore the user's access: ${shellLine`nats auth user edit ${name} ${account.name} --credential FILE`}`,
       })
     }
-    if (expire === undefined && Number(claims.exp ?? Infinity) * 1000 <= Date.now()) {
+    if (expire === undefined && Number(claims.exp || Infinity) * 1000 <= Date.now()) {
       throw new CliError(`user ${name} expired at ${shownTime(claims.exp)}`, {
         hint: 'set another expiry: --expire 8h',
       })
