@@ -32,7 +32,7 @@ export type ServerResponse = {
   rtt: number
 }
 
-/** The problem of one server. Others may have responded. */
+/** One server did not answer, or answered with an error. Others may have responded. */
 export type AnswerFault = {
   /** Name of the server, if known. */
   server?: string
