@@ -1,6 +1,6 @@
 // A server confirms a restore before its peers have the messages, and before the cluster has
 // recorded the consumers. So this file takes samples of each restored stream, until
-// judge-restore.ts decides from them that the cluster has it.
+// judge-restore.ts reaches a verdict, or the cluster stops making progress.
 
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'

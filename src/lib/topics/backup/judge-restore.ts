@@ -1,5 +1,6 @@
-// A restore is confirmed when the cluster has listed its consumers and, if it is replicated, no
-// replica has lagged for `CURRENT_MS`. That time begins at `CATCH_UP_RETRY_MS` at the earliest.
+// A restore is confirmed when the cluster lists the consumers of the stream. A replicated stream
+// must also have had a leader and no lagging replica for the last `CURRENT_MS`. Offline replicas do
+// not count, and neither does the first `CATCH_UP_RETRY_MS` after the restore.
 
 import {minus} from '#core/base/integers.ts'
 import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
@@ -62,8 +63,8 @@ export function judgeRestore(restored: Restored, samples: Sample[]): Verdict {
   const lastWithLeader = samples.findLast((sample) => getLeader(sample))
   lacks.push(...listLags(backup, last, lastWithLeader))
   // The first sample after the last one with a lag; undefined while the stream lags.
-  const currentSince = samples[samples.findLastIndex((one) => listLags(backup, one).length > 0) + 1]
-  const trustedSince = Math.max(currentSince?.ms ?? Infinity, CATCH_UP_RETRY_MS)
+  const firstCurrent = samples[samples.findLastIndex((one) => listLags(backup, one).length > 0) + 1]
+  const trustedSince = Math.max(firstCurrent?.ms ?? Infinity, CATCH_UP_RETRY_MS)
   const isConfirmed = lacks.length === 0 && last.ms - trustedSince >= CURRENT_MS
   return {
     status: isConfirmed ? 'confirmed' : 'open',
@@ -101,7 +102,6 @@ function isReplaced(backup: BackupDescription, sample: Sample): boolean {
   return isReplacedByPeers(info, {backup, consumers: []})
 }
 
-/** @param lastWithLeader the last sample with a leader */
 function listLags(backup: BackupDescription, sample: Sample, lastWithLeader?: Sample): Lack[] {
   const info = getInfo(sample)
   if (!info?.cluster?.leader) {

@@ -25,7 +25,7 @@ import {
   readUser,
 } from '../store/store.ts'
 
-// `kind` is also the heading under which the summary lists the part.
+// `kind` is also the label of the row in which the summary lists the part.
 export type Part = {kind: string; name: string}
 
 type Login = {account: Account; user: string; context: string; description: string}

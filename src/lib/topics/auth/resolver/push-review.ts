@@ -55,9 +55,8 @@ export function describeTakenBack(account: Account, onServers: ResolvedAccount):
 }
 
 /**
- * How to ask about those warnings. An `optional` question waits for an answer in a terminal, and a
- * `timed` one continues if nobody presses a key. It is `timed` for a version that came from nsc or
- * git and grants no access, because deployment scripts push those.
+ * How to ask about those warnings. Deployment scripts push versions that came from nsc or git, so
+ * the question must not wait for an answer if such a version grants no new access.
  */
 export const choosePushQuestion = (account: Account, onServers: ResolvedAccount): QuestionKind =>
   isEditedHere(account) || listGains(account, onServers).length > 0 ? 'optional' : 'timed'

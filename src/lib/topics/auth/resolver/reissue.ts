@@ -1,7 +1,7 @@
 // Servers 2.15.4 and later refuse a JWT that is older than the stored one, or than the deletion of
-// its account. The push then reissues the account, which means signing it again with a later time,
-// and sends it a second time. If it must not or cannot do that, or if the servers refuse again, the
-// functions here replace the messages of the refusals with an explanation.
+// its account. If the user agrees, the push then reissues the account, which means signing it again
+// with a later time, and sends it a second time. Where that would undo a revocation, fails or does
+// not help, the `explain…` functions replace the messages of the refusals.
 
 import {describeError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -45,7 +45,7 @@ export function undoesRevocation({claims: {nats}}: Account, before: VersionOnSer
 
 /**
  * Explains the refusals of an account whose push would undo a revocation. The new message no longer
- * counts as a refusal of an outdated JWT, so `needsReissue` is false for the result.
+ * counts as a refusal of an outdated JWT, so `suggestReissue` gives no hint for it.
  */
 export function explainKeptRevocation(updates: Update[], {name}: Account): Update[] {
   const pull = shellLine`nats auth account pull ${name} --save`

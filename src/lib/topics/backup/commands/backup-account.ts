@@ -78,7 +78,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
       return saved
     }
 
-    // The backups run concurrently. Their output and results are taken in the order of the names.
+    // Backups can run concurrently, but their output and results come in the order of the names.
     const backups = startBackups(items, save)
     const outcome = await eachStream(api, names, backups.showAndAwait, (failure, error) => {
       this.log(`Backup of ${failure.stream} failed: ${failure.reason}\n`)

@@ -58,7 +58,7 @@ export async function compareWithOrigin(
   const hasSavedIdentity = header?.identity === getIdentity(info)
   const end = hasSavedIdentity ? info.state.last_seq : await findOriginEnd(api, info, backup)
   if (header?.identity && lastCopy && !hasSavedIdentity) {
-    // If it already existed while another stream of its name was copied, it is not a restore of it.
+    // An origin that was created before the last copy is not a restore of the copied stream.
     position.originDiffers = toNanoseconds(info.created) < lastCopy.time
   }
 

@@ -22,7 +22,10 @@ export class SourcePosition {
   readonly hasChangedStart: boolean
   /** The header of the last copy; undefined if the archive has no copy. */
   header: SourceHeader | undefined
-  /** `gaps` counts the sequences before it without a message. Not known in the older format. */
+  /**
+   * Undefined without a copy, and for the older format. `gaps` counts the sequences before the copy
+   * that have no message.
+   */
   lastCopy: {time: bigint; fingerprint: string; gaps: Integer} | undefined
   /** The time of the first original that is still to be copied, if one was found. */
   nextTime: bigint | undefined
@@ -67,7 +70,8 @@ export class SourcePosition {
     } else if (this.lastCopy) {
       const isOriginalOfLastCopy = sequence === this.header?.sequence
       // A message that was stored after the last copy cannot have been copied. An origin can be
-      // created again within the tolerance, so an earlier first message is compared exactly.
+      // created again within the tolerance, so its first message is compared exactly, unless that
+      // is the original of the last copy.
       const tolerance = this.isFirstOriginal && !isOriginalOfLastCopy ? 0n : CLOCK_TOLERANCE
       this.originDiffers ||= time > this.lastCopy.time + tolerance
       // The copy of a counter has its own total.
