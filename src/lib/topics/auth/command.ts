@@ -2,7 +2,7 @@
 // its claims. `jwt/` signs and reads claims, and `store/` keeps them with their keys in the folders
 // of nsc. `account/` turns flags into claims, `change/` edits and saves them, `access/` works out
 // what a change permits or forbids, and `show/` prints them. `resolver/` pushes accounts to
-// servers, and `callout/` is the auth callout service.
+// servers, `callout/` is the auth callout service, and `init/` sets up an operator for `auth init`.
 
 import type {KeyPair} from '@nats-io/nkeys'
 import type {Interfaces} from '@oclif/core'

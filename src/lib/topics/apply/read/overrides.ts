@@ -5,9 +5,9 @@ import {formatAssetTitle} from '../config/defaults.ts'
 import {type Declaration, isStreamDefinition, type LocatedDeclaration} from './declaration.ts'
 
 /**
- * Returns a warning for each declaration that overrides a value from another file of the same
- * folder argument, because only the order of the file names decides there. A file that is also one
- * of the `paths` causes none.
+ * Returns a warning for each declaration whose final values override those of another file from the
+ * same folder argument, because only the order of the file names decides there. A file that is also
+ * one of the `paths` causes none.
  */
 export function describeOverrides(all: LocatedDeclaration[], paths: string[]): string[] {
   const hasOwnArgument = (file: string) => paths.some((path) => resolve(path) === resolve(file))

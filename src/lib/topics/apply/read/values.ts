@@ -1,6 +1,6 @@
 // Reads the values of fields from a YAML or JSON document. A mistake is not thrown, but added to
-// the document as a fault, so that all mistakes can be shown together. The readers of single values
-// then return undefined. Null is a valid value, and resets a field to its default.
+// the document as a fault, so that all mistakes can be shown together. The value is then usually
+// read as undefined. Null is a valid value for a field, and resets it to its default.
 
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, isInteger, parseInteger} from '#core/base/integers.ts'
@@ -305,7 +305,6 @@ function readScalar(source: FileSource, value: YamlValue, kind: FieldKind, name:
   return text.trim() === '' ? null : parseAndCheck(source, value, text.trim(), kind, name)
 }
 
-/** Reads a text that is not empty as a value of this kind. */
 function parseAndCheck(
   source: FileSource,
   value: YamlValue,
@@ -374,7 +373,7 @@ function describeAmbiguity(
   return undefined
 }
 
-/** Returns undefined if the text is not a value of this kind. */
+/** Returns undefined if the text cannot be parsed. The range of a number is not checked. */
 function parseText(written: string, kind: FieldKind): unknown {
   const text = /^unlimited$/i.test(written) ? '-1' : written
   if (kind === 'flag') return /^(true|false)$/i.test(text) ? /^t/i.test(text) : undefined

@@ -15,7 +15,7 @@ import {compareAccountLimits, compareUserLimits, compareValidity} from './limits
 import {comparePermissions} from './permissions.ts'
 import {compareSharing, listUndone} from './sharing.ts'
 
-/** Lists what `after` allows beyond `before`. effect.ts defines the kinds of effects. */
+/** Lists what `after` allows beyond `before`, and the entries that were dropped from lists. */
 export function compareAccounts(before: Account, after: Account): Effect[] {
   const old = before.claims.nats
   const {nats, sub} = after.claims

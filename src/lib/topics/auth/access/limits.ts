@@ -2,8 +2,8 @@ import {shownLimit} from '../account/limits.ts'
 import type {AccountLimits, Claims, JetStreamLimits, UserLimits} from '../jwt/claims.ts'
 import {droppedEffects, type Effect, namedEffect, prefixWithOwner, without} from './effect.ts'
 
-// Compares the limits of users, roles and accounts. A higher limit counts as a `named` effect,
-// because an edit does not raise one as a side effect.
+// Compares the limits of users, roles and accounts. Flags set the limits, so a higher one counts as
+// a `named` effect.
 
 type Numbers<K extends string> = {[field in K]?: number | bigint}
 

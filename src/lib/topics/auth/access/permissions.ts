@@ -6,7 +6,8 @@ import type {Applied} from './applied.ts'
 import {droppedEffects, type Effect, impliedEffect, namedEffect, without} from './effect.ts'
 
 // A rule is an entry of an allow or deny list: a subject, which may be followed by a queue group.
-// A subject is permitted if an allow rule matches it and no deny rule does.
+// A subject is permitted if an allow rule matches it and no deny rule does. An empty allow list
+// usually counts as the rule `>`.
 
 const ACTIONS = {pub: 'publishing', sub: 'subscribing'}
 type Action = keyof typeof ACTIONS

@@ -11,8 +11,9 @@ const PING_INTERVAL_MS = 250
  */
 export class Backlog {
   /**
-   * When the last PING that got its PONG was sent, as a value of `performance.now()`. It is
-   * undefined after a PING has failed, and no request then counts as expired.
+   * When the last PING that got its PONG was sent, as a value of `performance.now()`. It starts as
+   * the time of `follow`. From a failed PING until the next PONG it is undefined, and no request
+   * counts as expired.
    */
   private lastAnsweredPingAt: number | undefined
 

@@ -259,8 +259,8 @@ export function withImport(imports: Import[] = [], added: Import): Import[] {
 }
 
 /**
- * Checks the subjects of an import, also against the other imports of its type and source. Servers
- * refuse services whose local subjects overlap, and a stream subject that is imported twice. Two
+ * Checks the subjects of an import, also against the other imports of its type and source. It
+ * refuses services whose local subjects overlap, and a stream subject that is imported twice. Two
  * streams may share a local subject, unless their subjects in the source overlap too. Names may
  * repeat: nsc names each import after its subject.
  */
