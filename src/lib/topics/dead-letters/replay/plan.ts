@@ -1,7 +1,7 @@
 // A replay publishes a "copy" of each "original", the message that a consumer gave up on. This file
 // plans that without changing anything. If the user is asked, the command plans again after the
-// confirmation. Each copy has the same Nats-Msg-Id in every run, so that a later run can recognize
-// it and complete the work. publish.ts carries out the plan.
+// confirmation. A copy has the same Nats-Msg-Id in every run with the same --to, so that a later
+// run can recognize it and complete the work. publish.ts carries out the plan.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'

@@ -264,7 +264,7 @@ class Replay {
     })
 
     try {
-      // A message that could be read has no problem. The default is for one with another digest.
+      // Only a message that cannot be read has a `problem`. The default is for a changed body.
       for (const [copy, {message, problem = 'the message has changed'}] of chunk) {
         if (publisher.full) await publisher.ready()
         this.waiting.delete(copy)

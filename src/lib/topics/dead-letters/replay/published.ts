@@ -17,7 +17,7 @@ import {MAX_REQUESTED} from './search.ts'
 type OriginalsAndMissing = {originals: OriginalMessage[]; missing: Missing[]}
 
 /**
- * Moves letters from `missing` to `originals` if an earlier run has published their messages.
+ * Moves letters from `missing` to `originals` if it finds the copies of their deleted messages.
  *
  * A replay deletes the original from a work queue or interest stream, and then its letters. If it
  * failed in between, the original is gone, but its copy may still be in the stream.

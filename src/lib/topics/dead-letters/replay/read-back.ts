@@ -151,9 +151,9 @@ function wasReceived(
   if (!absence.isDeleted) return false
   if (hasDelivered(entry, absence.sequence)) return true
 
-  // A stream with this work queue as its source may have taken the copy, and old servers do not
-  // list the consumer that it uses. The sequence of the copy in that stream is not known. So any
-  // delivery there after the earlier end is accepted, although it can be of another message.
+  // Only a consumer takes a message out of a work queue. It may be that of a stream with this queue
+  // as its source, which old servers do not list. The sequence of the copy in that stream is not
+  // known. So any delivery there after the earlier end counts, even if it is of another message.
   if (!absence.isNew || entry.stream.config.retention !== 'workqueue') return false
   const followers = listPlacesToSearch(copy).slice(1)
   return followers.some((place) => hasDelivered(place, plus(before.get(place.key) ?? 0, 1)))

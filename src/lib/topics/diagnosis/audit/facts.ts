@@ -48,7 +48,7 @@ export async function readFacts(
   const parts = new Set<Part>()
   const missingServers: AnswerFault[] = metadata.problems.filter((problem) => problem.silent)
   /**
-   * Reads the answers to a question, if the archive has any, and then adds them to `parts`.
+   * Reads the answers to a question, if the archive has any, and adds their parts to `parts`.
    * Returns the missing servers for one question only, so that each is reported once.
    */
   const ask = async (

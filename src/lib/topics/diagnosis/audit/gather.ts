@@ -244,7 +244,7 @@ class ServerCollector {
 
 const ACCOUNT_INFO = 'account_info'
 
-/** An artifact is a kind of answers, such as `variables`. It names their folder. */
+/** An artifact is a type of answer, such as `variables`. It names the folder in the archive. */
 function nameArtifact(kind: ServerQuestion['kind'], account?: string): string {
   const {file} = REQUEST_KINDS[kind]
   if (account === undefined) return file

@@ -48,7 +48,7 @@ class Scraper {
   private jobs: CheckJob[]
   private running: Scrape | undefined
   private scrapes = 0
-  /** How often a check could not reach its object. */
+  /** How often an object could not be checked, in all finished scrapes together. */
   private failures = 0
   private hasReloadFailed = false
 

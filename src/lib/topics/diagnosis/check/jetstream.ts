@@ -137,7 +137,7 @@ export function checkUsage(
       true,
       `${name} ${NOT_CHECKED}: the account has no limit`,
     )
-    // The quota of consumers is that of a stream, so without streams there is none either.
+    // Consumers are limited per stream. Without streams, a missing quota does not mean no limit.
     const isUnlimited = !quota && (name !== 'consumers' || streams?.length)
     return given[name] && isUnlimited ? {...verdict, statuses: [notCheckedStatus]} : verdict
   }

@@ -81,7 +81,6 @@ const failed = (level: Level, text: string): Outcome => ({
  */
 function toFailedOutcome(error: unknown, {trace}: CheckTarget): Outcome {
   const {message, stack} = describeError(error)
-  // Only an unexpected error has a stack.
   if (stack) trace?.(stack)
   const isBugOrUsageError = stack !== undefined || (error as Error).name === 'UsageError'
   return failed(isBugOrUsageError ? 'unknown' : 'critical', message.replace(/:?\s*\n\s*/g, '; '))
@@ -211,8 +210,8 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
   }
 
   /**
-   * Prefers the system login of `server run` or `server exec`. Otherwise it uses the partner
-   * context NAME-sys, unless there is none or the servers answer the current user.
+   * Uses the system login of a local server, if one applies. Otherwise it uses the login of the
+   * context NAME-sys, if that applies and the servers do not answer the current user.
    */
   const connectSystem = async () => {
     const local = withLocalSystemLogin(settings)

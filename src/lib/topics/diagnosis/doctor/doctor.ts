@@ -332,7 +332,7 @@ export type OtherContexts = {
   system?: string
   /** The name of the context for all other commands. */
   account?: string
-  /** The URLs of the servers, if neither context exists. */
+  /** The URLs of the servers, if neither `system` nor `account` is set. */
   server?: string
 }
 

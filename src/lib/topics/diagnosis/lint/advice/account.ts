@@ -8,8 +8,8 @@ import {
 import type {Situation} from '../checks/check.ts'
 
 /**
- * Lowers a new size limit to what the account allows, in whole KiB. The stream gets at most half of
- * what is free, so that other streams still find room.
+ * Lowers a new size limit, in whole KiB, if the account does not allow it. The limit grows by at
+ * most half of what is free, so that other streams still find room.
  *
  * @returns undefined if the lowered limit is not above the current limit and size of the stream
  */
@@ -31,7 +31,7 @@ function fitSize(wanted: number, {account, stream: {config, state}}: Situation) 
 /** Adapts the value of a flag to the account. Returns undefined if it allows none that helps. */
 function fitValue(flag: string | undefined, value: string, situation: Situation) {
   if (flag === '--replicas') {
-    // Advice for several replicas can do with 5, the other odd number. Advice for one cannot.
+    // If the account has no tier for 3 replicas, 5 help as well. They are no substitute for 1.
     const counts = value === '1' ? [1] : [Number(value), 5]
     return counts.find((count) => !lacksTier(situation.account, {num_replicas: count}))?.toString()
   }

@@ -17,8 +17,8 @@ const showInfo = ({stream: {config}, problem: {consumer}}: Situation): string[] 
 
 /**
  * The command and the advice of a finding as they are printed, for its servers and its account.
- * `ways` is the advice with its commands as one line. `BEYOND_ACCOUNT` takes the place of commands
- * that the account does not allow.
+ * A way is one piece of advice, with its commands as one line. `BEYOND_ACCOUNT` replaces a way that
+ * the account does not allow, and is the first way if it does not allow the finding's own commands.
  *
  * @param version of the oldest server of the stream
  * @param flags connection flags for each command
