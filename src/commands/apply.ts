@@ -1,5 +1,5 @@
-// `apply` reads files into wanted fields (`readManifests`), applies these to the configuration on
-// the server (`planChanges`), and performs the differences in the order of their dependencies
+// `apply` reads files into wanted fields (`readManifests`), compares these with the configuration
+// on the server (`planChanges`), and makes the changes in the order of their dependencies
 // (`applyChanges`). An asset is a stream, consumer or key, and a change is what has to be done to
 // one asset.
 

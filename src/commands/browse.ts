@@ -67,7 +67,7 @@ export default class Browse extends NatsCommand {
       target: await this.openFirstTarget(),
       connect: (context) => this.switchTo(context),
       styles: await styles(),
-      // The command gets the terminal until it ends. `live` exists before the first key arrives.
+      // `live` is created below, before the first key can arrive.
       run: (line) =>
         void live.lend(async () => {
           if (!(await runLine(this.shell!, line))) live.end()
@@ -173,8 +173,8 @@ export default class Browse extends NatsCommand {
   /**
    * Creates the shell for the actions.
    *
-   * @param context the context that the user has switched to. Flags that select a server or a login
-   *   then no longer apply.
+   * @param context the context that the user has switched to. It replaces the global flags, except
+   *   for the three that are picked here.
    */
   private shellFor(settings: Settings, context?: string): Shell {
     const {timeout, colors, 'minimal-requests': minimal} = this.globals

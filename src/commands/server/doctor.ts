@@ -123,7 +123,6 @@ export default class ServerDoctor extends NatsCommand {
     const {system, unchecked} = flags.monitor
       ? await readMonitoredSystem(servers, readSystem)
       : {system: await readSystem(servers), unchecked: []}
-    // These remove from `system` what cannot be judged, and return descriptions of it.
     const omitted = omitTooLarge(system)
     if (servers.metadata) omitted.push(...omitUngathered(system, servers.metadata.left_out, checks))
     if (isConnected && checks.includes('offline')) {
@@ -132,8 +131,8 @@ export default class ServerDoctor extends NatsCommand {
 
     // A check that is asked for by name counts, even if it is only advice otherwise.
     const countsAdvice = flags.check !== undefined
-    const ofChecks = diagnose(system, checks, {usage: usage / 100, expiry}, {countsAdvice})
-    const withUnchecked = addUnchecked(ofChecks, [...unchecked, ...omitted])
+    const checked = diagnose(system, checks, {usage: usage / 100, expiry}, {countsAdvice})
+    const withUnchecked = addUnchecked(checked, [...unchecked, ...omitted])
     const diagnosis = flags.monitor
       ? addAddresses(withUnchecked, flags.monitor)
       : addConnection(withUnchecked, flags, otherContexts)

@@ -65,7 +65,7 @@ export default class ServerRun extends LaunchCommand<
   ]
   static override goClient: GoCompatibility = {exitsZeroAfterSignal: true}
 
-  /** Before the start and during the stop, the log of the servers is only shown with --trace. */
+  /** False while the servers start or stop. Their log is then only shown with --trace. */
   private areServersRunning = false
 
   /** Printed once clients can connect. */

@@ -112,7 +112,7 @@ export default class AuthAccountPush extends ResolverCommand {
     return result
   }
 
-  /** Asks if the servers have a newer version, or one that the account was not edited from. */
+  /** Asks before replacing a newer version, or a different one that the account is not based on. */
   private async confirmReplacement(
     account: Account,
     serverVersion: ResolvedAccount,
@@ -225,11 +225,12 @@ export default class AuthAccountPush extends ResolverCommand {
   }
 
   /**
-   * If servers have refused the JWT as too old, and the user has agreed to replace their version,
-   * reissues the account and sends it again.
+   * If servers have refused the JWT as too old, and the user has agreed to replace a newer version,
+   * reissues the account and sends it again. With --all, it does not do so if that would undo a
+   * revocation or bring back a deleted account.
    *
    * @param updates the answers to the first attempt
-   * @returns the final answers. The `explain…` functions only replace the messages of refusals.
+   * @returns the answers to the last attempt
    */
   private async reissueIfRefused(
     target: Target,

@@ -49,7 +49,7 @@ export default class ServerAccountPurge extends NatsCommand {
     const sizeText = `${counted(total('messages'), 'message')} (${bytes(total('bytes'))})`
     const deletionText = `all data of account ${account}: ${counted(streams.size, 'stream')}, ${sizeText}`
     if (flags['dry-run']) {
-      // A dry run prints the result that a real run would have.
+      // `initiated` is true as in a real run, although nothing is started.
       return this.changes.preview(`delete ${deletionText}`, {
         account,
         initiated: true,
@@ -89,7 +89,7 @@ export default class ServerAccountPurge extends NatsCommand {
   }
 }
 
-/** Returns the last count, which is above 0 after the timeout (ms). */
+/** Returns the last count, which is above 0 if the timeout (ms) has ended the polling. */
 const pollUntilZero = (timeout: number, count: () => Promise<number>): Promise<number> =>
   poll(count, {timeout, interval: POLL_MS, until: (value) => value === 0})
 
