@@ -10,8 +10,8 @@ import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 class ClusterNotFormed extends CliError {}
 
 /**
- * The first attempt waits this long for the cluster to form, the second twice as long, and so on. A
- * leader of version 2.10 may never discover the last member until all servers restart.
+ * Each attempt waits this much longer for the cluster to form than the one before. A leader of
+ * version 2.10 may never discover the last member until all servers restart.
  */
 const FORMING_MS_PER_ATTEMPT = 5000
 const MAX_ATTEMPTS = 5

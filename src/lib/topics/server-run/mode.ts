@@ -10,11 +10,11 @@ import {SystemUser} from './system-user.ts'
  * The mode of `server run` decides who can log in. It does not depend on --cluster or --apply.
  *
  * - `operator`: with --operator, the users of that operator.
- * - `config`: with --config, those that the file allows. --context then only saves the URL.
+ * - `config`: with --config, those that the file allows. --context then adds no system user.
  * - `context`: with --context, clients without a login, and the system user `sys`.
  * - `any-login`: without these flags, clients with any login or none, and a system user.
- * - `no-system-user`: the same clients, for a server before 2.10. It has no auth callout, and so it
- *   would refuse unknown logins if it had a system user.
+ * - `no-system-user`: the same clients, for a server before 2.10 or of an unknown version. Without
+ *   an auth callout, it would refuse unknown logins if it had a system user.
  */
 export type Mode =
   | {kind: 'operator' | 'config'; configFile: string; systemUser?: undefined}

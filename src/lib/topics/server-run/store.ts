@@ -38,7 +38,8 @@ export async function chooseStore(request: Request, reporter: Reporter): Promise
         `Using the JetStream data in ${resolve(chosenFolder)}, the store_dir of ${config}: changes are permanent (--store-dir FOLDER uses another)`,
       )
     }
-    // A single server reads the folder from its file. Members of a cluster each get a subfolder.
+    // Without --store-dir, a single server reads the folder from its file. A cluster needs it as an
+    // option, because each member gets a subfolder.
     const storeDir = cluster ? chosenFolder : flagFolder
     return {storeDir, storeSetting, dataNotice: `the data is kept in ${chosenFolder}`}
   }

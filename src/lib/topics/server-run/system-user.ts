@@ -13,7 +13,7 @@ import type {LocalServer} from './start.ts'
 export class SystemUser {
   readonly login: {user: string; password: string}
   private readonly anyLogin?: AnyLogin
-  /** The files with the login. Each is removed when this program ends, unless it is released. */
+  /** The files with the login. They are removed by `stop`, or else when this program ends. */
   private readonly loginFiles: {file: string; release(): void}[] = []
 
   /** @param anyLogin admits unknown logins, which the servers refuse without it */

@@ -169,7 +169,7 @@ async function readMirrorOrigin(
   return origin
 }
 
-/** Reads the last sequence of the origin of each source that has a start sequence. */
+/** Reads the last sequence of the origin of each source whose start sequence is above 1. */
 async function readSourceStarts(api: JetStreamApi, info: StreamInfo, coverage: Coverage) {
   const starts: StreamFacts['starts'] = []
   for (const source of info.config.sources ?? []) {

@@ -1,5 +1,5 @@
-// Runs `lint`: has the facts collected, runs the checks on them, and turns each problem into a
-// finding by adding the name, severity, texts and advice of its check.
+// Runs `lint`: collects the facts, runs the checks on them, and turns each problem into a finding
+// by adding the name, severity, texts and advice of its check.
 
 import {CliError} from '#core/base/errors.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -61,7 +61,7 @@ export type LintReport = {
 
 type Result = {
   report: LintReport
-  /** Streams and consumers that could not be read. They make the result partial. */
+  /** Which streams, consumers or backlogs could not be read. They make the result partial. */
   missing?: string[]
   /** Other reasons for incomplete checks. They are only warnings. */
   unchecked: string[]
@@ -168,7 +168,7 @@ async function lintStreams(
     if (evidence) findings.push(toFinding('no-dead-letters', {...problem, evidence}, options))
   }
 
-  // The check `leader` has made findings of them.
+  // With the check `leader`, unreachable streams and consumers are findings already.
   const unreported = checks.includes('leader') ? [] : unreachable
   const texts = unreported.map(({object, evidence}) => `${object} ${evidence}`)
   return {

@@ -24,7 +24,7 @@ export const ORIGIN = {
   external: {api: ''},
 }
 
-/** The fields of a stream that rules need. Mirrors and sources keep all fields, see `ORIGIN`. */
+/** The fields of a stream that checks need. Mirrors and sources keep all fields, see `ORIGIN`. */
 export const STREAM = {
   created: '',
   ts: '',
@@ -64,7 +64,7 @@ export type LintedStream = typeof STREAM
 
 const PROGRESS = {consumer_seq: 0, stream_seq: 0, last_active: ''}
 
-/** The fields of a consumer that rules need. */
+/** The fields of a consumer that checks need. */
 export const CONSUMER = {
   ts: '',
   name: '',
@@ -117,7 +117,7 @@ export type Twin = {
   store: string
 }
 
-/** A stream with everything that the rules need. */
+/** A stream with everything that the checks need. */
 export type StreamFacts = {
   lacksReplicas: boolean
   stream: LintedStream

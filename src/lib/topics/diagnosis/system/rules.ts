@@ -34,7 +34,7 @@ import {
   type SystemStream,
 } from './system.ts'
 
-/** A tenth of the waiting API requests at which a server drops them by default. */
+/** By default, a server drops API requests when ten times as many are waiting. */
 const MANY_REQUESTS = 1000
 /** Clocks that are synchronized over the network differ by less. */
 const MAX_SKEW_MS = 100
@@ -227,6 +227,7 @@ export const unhealthyServers = ({unhealthy}: System): ObjectProblem[] =>
 /** Compares each clock with the median, and allows for the time that the answers took. */
 export function wrongClocks(system: System): ObjectProblem[] {
   const {servers} = system
+  // This is twice the middle of the range, which sorts the same.
   const doubleOffset = ({ahead}: ServerFacts) => ahead.least + ahead.most
   const median = servers.toSorted((a, b) => doubleOffset(a) - doubleOffset(b))[
     Math.floor((servers.length - 1) / 2)

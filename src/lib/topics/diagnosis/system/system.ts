@@ -38,7 +38,7 @@ export type RaftGroup = {
   members: {name: string; leader: string}[]
   /** The member that has answered as the leader, if any. */
   leader?: string
-  /** As the leader reports them or, without one, the member that was added last. */
+  /** From the report of the leader or, without one, from the report that was added last. */
   peers: Peer[]
   /** Whether some members may be running, but were not asked. */
   isPartlySeen?: boolean
@@ -267,8 +267,8 @@ function getOrCreate<T>(map: Map<string, T>, names: string[], create: () => T): 
 const emptyGroup = (): RaftGroup => ({size: 0, members: [], peers: []})
 
 /**
- * Adds the report of one member. It replaces the size and the peers of the group, unless the leader
- * has reported before: only the leader knows the state of the other members.
+ * Adds the report of one member. It replaces the size and the peers of the group, but a follower
+ * does not replace those from a leader: only the leader knows the state of the other members.
  */
 function addMember(group: RaftGroup, name: string, cluster: typeof GROUP): void {
   const {leader, cluster_size} = cluster

@@ -121,7 +121,7 @@ export type StreamThresholds = Thresholds<typeof STREAM_THRESHOLDS>
  * Compares a stream with the given thresholds and those in its metadata, such as
  * `io.nats.monitor.msgs-warn`.
  *
- * @param mirrorLag from a comparison with the origin; undefined without a result of one
+ * @param mirrorLag from a comparison with the origin, if there was one and it had a result
  * @param mirrorProblem completes `the mirror …`, if that comparison has shown a problem
  */
 export function monitorStream(
@@ -266,7 +266,7 @@ function checkOrigins(
   }
 
   if (mirrorProblem) statuses.push(criticalUnless(false, `the mirror ${mirrorProblem}`))
-  // A limit for silence has reported these sources already.
+  // With a limit for silence, these sources are reported already.
   if (limits.lag && !limits.silence && unheard.length > 0) {
     const text = `${counted(unheard.length, 'source')} never connected: ${formatNames(unheard)}`
     statuses.push(criticalUnless(false, text))

@@ -72,10 +72,7 @@ export const hasUnsettled = (listing: Listing<Replicated>): boolean =>
   listUnreachable(listing).length === 0 &&
   listing.items.some((item) => isUnsettled(item) || lacksReplicas(item))
 
-/**
- * Reads a second time if the first answer would raise an alert that may be false. With a timeout of
- * 0, `poll` stops after its minimum of attempts.
- */
+/** Reads a second time if the first answer would raise an alert that may be false. */
 export const readSettled = <T>(read: () => Promise<T>, isDoubtful: (value: T) => boolean) =>
   poll(read, {timeout: 0, minAttempts: 2, interval: 300, until: (value) => !isDoubtful(value)})
 
@@ -111,7 +108,7 @@ export function checkPeers(
   const members = listFollowers(cluster).filter(({pending}) => !pending)
   const size = members.length + (cluster.leader ? 1 : 0)
   const downReplicas = listDownReplicas(cluster, silence)
-  // With `peer-expect`, a member that is down does not count. Only a leader knows who is down.
+  // With `peer-expect`, each member that is down is critical. Only a leader knows who is down.
   const expectedButDown = members.filter(
     (peer) => expected && cluster.leader && (peer.offline || downReplicas.includes(peer)),
   )

@@ -70,7 +70,6 @@ export function compareWithLimits(
   return level ? [{level, text}] : []
 }
 
-/** With `true`, this is a plain OK status. */
 export const criticalUnless = (isMet: boolean, text: string): CheckStatus => ({
   level: isMet ? 'ok' : 'critical',
   text,
@@ -206,7 +205,7 @@ export const alertFlags = <Name extends string, F>(
     [flag in `${Name}-warn` | `${Name}-critical`]: F
   }
 
-/** A flag for the duration that raises an alert. */
+/** A flag for the duration (ms) that raises an alert. Unlike `countLimit`, it has no -1. */
 export const durationLimit = (summary: string) => durationFlag({summary})
 
 type Pair = Pick<CheckLimits, 'warn' | 'critical'>

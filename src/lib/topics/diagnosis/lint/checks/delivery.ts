@@ -182,7 +182,7 @@ export const DELIVERY_CHECKS = {
 
       if (batch > limit) {
         const evidence = `allows pulls of ${formatNumber(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`
-        // No command raises a limit that keeps the order, or one of clients that fail.
+        // A limit of 1 keeps the order, and a higher one does not help clients that fail.
         const shouldKeepLimit = limit === 1 || countRedeliveries(consumer) > 0
         return shouldKeepLimit ? {evidence} : [evidence, '--max-pending', String(batch)]
       }

@@ -61,7 +61,10 @@ function adviseOnAhead(situation: ConsumerSituation): AdviceList {
   return [advise(`This creates the consumer again. ${cost}`, ...recreateFromCopy(situation))]
 }
 
-/** A work queue allows no second consumer for the same messages, but keeps them for the new one. */
+/**
+ * Removes the consumer and adds it again. A work queue allows no copy, which would receive the same
+ * messages, but it keeps them for the new consumer.
+ */
 function recreateFromFlags(situation: ConsumerSituation): string[][] {
   const {consumer} = situation
   const {deliver_subject: subject, deliver_group: group} = consumer.config
