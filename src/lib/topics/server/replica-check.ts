@@ -146,7 +146,7 @@ export abstract class ReplicaCheck extends NatsCommand {
     for (const warning of describeUnchecked(unchecked)) this.inform(warning)
     if (histories.flat(2).some(({mayBeStale}) => mayBeStale)) this.inform(STALE_FIGURES_NOTE)
 
-    // A check that is incomplete (exit code 9) takes precedence over differences (10).
+    // Failed or unchecked servers (exit code 9) take precedence over differences (10).
     requireCompleteCheck(shown, groups, sampling)
     if (differing.length > 0) {
       const message = `${formatNumber(differing.length)} of ${formatNumber(groups.length)} are out of sync`

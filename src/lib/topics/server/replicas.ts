@@ -110,7 +110,7 @@ export const streamReplicas = (answer: ServerResponse): ReplicaReport[] =>
     }
   })
 
-/** Consumers with fewer replicas, such as those of watchers and mirrors, are only on some servers. */
+/** Consumers with fewer replicas, like those of watchers and mirrors, are only on some servers. */
 function countSharedConsumers({cluster, consumer_detail}: typeof STREAM, server: string): number {
   const countOthers = ({replicas}: typeof GROUP) =>
     replicas.filter(({name}) => name !== server).length

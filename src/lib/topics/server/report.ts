@@ -76,7 +76,7 @@ export abstract class ReportCommand extends NatsCommand {
   /**
    * Prints a report: once, or repeatedly with --watch.
    *
-   * @param create its `unchecked` has the servers that --monitor has left out of the requests so far
+   * @param create its `unchecked` has the servers that --monitor has left out of requests so far
    * @throws CliError if some servers (9) or all of them are missing
    */
   protected async report<T>(

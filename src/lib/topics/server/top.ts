@@ -60,7 +60,7 @@ export type TopReading = {
 type TopSource = {
   find(wanted: string): Promise<ServerInfo>
   ask(question: ServerQuestion & {server: ServerInfo}, maxWait: number): Promise<ServerResponse>
-  /** Is called after a failed reading, to detect a connection that is stuck. */
+  /** Starts a check of whether the connection is stuck. */
   checkConnection?(): void
 }
 
@@ -76,8 +76,6 @@ export function createSystemSource(
     async ask(question, maxWait) {
       const send = (options?: object) =>
         requestByIdOrThrow(nc, question.server, {...question, options}, Math.min(timeout, maxWait))
-      // The subscriptions of connections can be too large for one response. If they are wanted, the
-      // first request leaves them out, and `fetchDetails` adds them.
       const details = DetailReader.createIfNeeded(nc, question, tooLargeEntries)
       const first = await send((details?.outlineQuestion ?? question).options)
       const answer =

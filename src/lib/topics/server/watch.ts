@@ -187,7 +187,7 @@ export class Poller<T> {
     return [...named, ...unnamed.slice(silentCount + this.restartCount)]
   }
 
-  /** Once any server has answered, a request that fails as a whole returns no faults. */
+  /** Once any server has answered, a request that fails with a CliError returns no faults. */
   private async ask(): Promise<AnswerFault[]> {
     try {
       return (await this.servers.ask(this.question, (answer) => this.recordAnswer(answer))).faults

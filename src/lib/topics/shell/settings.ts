@@ -183,7 +183,7 @@ export class ShellSettings {
     )
   }
 
-  /** The flags for display. A user without a password is masked too, as it can be a token. */
+  /** The flags with secrets masked. That includes a user without a password: it can be a token. */
   get maskedFlags(): string[] {
     return [...this.flags].map(([name, {written: flag, value}]) => {
       if (typeof value === 'boolean') return flag

@@ -1,5 +1,5 @@
 // The session of `nats shell` and of the actions of `nats browse`. A line runs in one of two ways:
-// - Plain commands, joined by `;`, `&&` or `||`, are steps. They run in this process, and share a
+// - Plain commands, joined by `;`, `&&` or `||`, are steps. Most run in this process, and share a
 //   pool of connections. Builtins such as `use` work only as steps.
 // - A line with a pipe, a redirection or a leading `!` is a script for the user's shell.
 // A switch is a command that is meant to change the server of the commands after it. If it fails,
@@ -100,7 +100,7 @@ export class Shell implements ShellSession {
   isRunning = false
   /** The first signal that arrived during the last line. */
   signal: NodeJS.Signals | undefined
-  /** The number after `exit`; undefined if none was given. */
+  /** The code given to `exit`, or that of a usage error if it is no number; otherwise undefined. */
   exitCode: number | undefined
   /**
    * Whether the last line failed to switch the server, so that further lines would act on the wrong
@@ -224,7 +224,7 @@ export class Shell implements ShellSession {
         if (this.signal) return toExitCode(this.signal)
       }
 
-      // A switch that is skipped after `&&` counts as failed. One after `||` was not needed.
+      // A skipped switch counts as failed after `&&`, but was not needed after `||`.
       const isUnneeded = isSkipped && lastCode === 0
       if (!isUnneeded && isSwitch(words, this.options.program)) switchCode = lastCode
     }
@@ -335,7 +335,7 @@ export class Shell implements ShellSession {
     this.latestSockets = await this.pool.sockets()
   }
 
-  /** Runs a command in a child process, with its secrets in variables. */
+  /** Runs a command in a child process, with the secrets of its global flags in variables. */
   runApart(argv: string[]): Promise<number> {
     const {words, env} = moveValuesToVariables(argv)
     return this.runProgram([...this.options.program.command, ...words], env)

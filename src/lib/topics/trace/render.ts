@@ -26,6 +26,7 @@ export function renderRoute({subject, delivered, egress, hops}: Route, timestamp
   ].join('\n')
 }
 
+/** @param cluster that of the previous server; a cluster is only shown where it changes */
 function renderHop(hop: Hop, hops: Hop[], timestamps: boolean, cluster = ''): string[] {
   const {server, from, error, steps} = hop
   const stamp = (time: string) => (timestamps ? `[${duration(between(hops[0]!.time, time))}] ` : '')

@@ -1,6 +1,7 @@
 // Each server on the route of a traced message sends a report, called a hop. A trace begins with a
 // probe: a copy of the message that is not delivered, and that does not wait long for missing
-// reports. The final message follows if it is to be delivered, or if reports were missing.
+// reports. If any server reports the probe, the final message follows when it is to be delivered,
+// or when other reports were missing.
 
 import {createInbox, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
@@ -128,7 +129,7 @@ class TracedMessage {
   }
 }
 
-/** Whether the first server has reported, and each server to which one passed the message on. */
+/** Whether there is a report from the first server, and from each that was sent the message. */
 function isComplete(hops: Hop[]): boolean {
   const reported = new Set(hops.map(({hop}) => hop))
   const isReported = (step: Step) =>
