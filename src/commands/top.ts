@@ -94,7 +94,6 @@ export default class Top extends NatsCommand {
     const source = flags.monitor
       ? createPortSource(servers)
       : createSystemSource(servers, await this.connect(), timeout.value)
-    // A server without a configured name has a new one after a restart.
     const read = createTopReader(source, name, (old) => nameAfterOutage(servers, old, args.name))
     const next = async () => {
       const options = {

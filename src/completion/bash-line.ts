@@ -68,7 +68,7 @@ class BashLineReader {
     if (/\s/.test(char)) {
       this.endWord()
     } else if (/[<>]/.test(char)) {
-      // In `2>` and `&>`, the text before it is part of the redirection.
+      // The `2` of `2>` and the `&` of `&>` belong to the redirection, and are not words.
       if (/^(\d+|&)$/.test(this.word)) this.clearWord()
       else this.endWord()
       this.isTarget = true

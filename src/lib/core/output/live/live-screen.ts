@@ -1,7 +1,6 @@
-// `top`, `server watch`, the graphs and `browse` redraw the whole terminal. `LiveScreen` enters and
-// leaves the alternate screen, and draws one picture over the last. `LiveView` adds the loop of
-// rounds, each of which reads the data once and shows it. It also handles keys, and restores the
-// terminal after a signal.
+// Commands such as `top` redraw the whole terminal. `LiveScreen` enters and leaves the alternate
+// screen, and draws one picture over the last. `LiveView` adds the loop of rounds, each of which
+// reads the data once and shows it. It also handles keys, and restores the terminal after a signal.
 
 import {once} from 'node:events'
 import {emitKeypressEvents, type Interface, type Key} from 'node:readline'

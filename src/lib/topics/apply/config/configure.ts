@@ -65,8 +65,8 @@ function changedStream(
   const isDetached = before?.mirror && !config.mirror
   if (isDetached) config.subjects ??= defaults.subjects
 
-  // With sources, the default of the server is to detect no duplicates. A window that is in
-  // `changes` but undefined was reset with null in the file.
+  // With sources, servers since 2.14 detect no duplicates by default. A window that is in `changes`
+  // but undefined was reset with null in the file.
   const hasSourcesButNoWindow = changes.duplicate_window === undefined && !isZero(config.sources)
   if (
     hasSourcesButNoWindow &&

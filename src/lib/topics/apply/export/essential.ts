@@ -1,6 +1,6 @@
-// `export` finds the fewest fields that give the same configuration when they are applied. These
-// essential fields are those that differ from the defaults, and those that `configure` would
-// otherwise derive differently from the other fields.
+// `export` writes only the essential fields, from which `apply` creates the same configuration.
+// They are the fields that differ from the defaults, and those for which `configure` would
+// otherwise derive another value.
 
 import {isObject, type Json} from '#core/base/json.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'

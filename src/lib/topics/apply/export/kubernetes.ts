@@ -110,8 +110,8 @@ function describeBucket(config: StreamConfig, names: Names): Described | undefin
   const described = describe(kind, {stream}, config, {name: names[kind].get(bucket)!})
   if (described.lost.length > 0) return undefined
 
-  // The controller derives the other fields of an origin from its name. So a bucket cannot have an
-  // origin that `shortOrigin` does not reduce to a name.
+  // The controller derives the other fields of an origin from its name. So the resource cannot
+  // express an origin that `shortOrigin` does not reduce to a name.
   const mirrorName = mirror && shortOrigin(mirror, bucket)
   const sourceNames = (sources ?? []).map((source) => shortOrigin(source, bucket, true))
   if ([mirrorName, ...sourceNames].some(isObject)) return undefined
@@ -255,7 +255,6 @@ export function hasOnlyManifests(text: string): boolean {
   return found.every(hasOnlyExportedFields) && manifestsToYaml(found) === text
 }
 
-/** Fields of a spec that `toManifests` does not write. */
 const NEVER_EXPORTED = CONNECTION_FIELDS.filter((field) => field !== 'jsDomain')
 
 function hasOnlyExportedFields(content: unknown): content is Manifest {

@@ -1,7 +1,8 @@
 // A change needs another one if that has to be applied first. Servers enforce some orders: a
 // stream, or a consumer of a work queue, must release a subject before another one takes it, and
-// consumers must fit the limits of their stream. Otherwise the usual order applies, in which a
-// stream comes before what depends on it.
+// consumers must fit the limits of their stream. Otherwise the usual order applies: a stream is
+// created or updated before what depends on it, and deleted after its mirrors and the streams that
+// source from it.
 
 import {type ConsumerConfig, listFilters} from '#core/jetstream/api/consumers.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
@@ -87,8 +88,8 @@ function mustPrecede({action, before, after}: ConsumerChange, stream: StreamChan
   if (!fitsReplicas(before, stream.after)) return true
   if (!stream.differences.some(({field}) => field.startsWith('consumer_limits'))) return false
 
-  // The change brings the consumer within a new limit. A limit that is not set counts as 0, because
-  // server 2.10 also compares consumers with it.
+  // The stream waits if the change brings the consumer within one of its limits. A limit that is
+  // not set counts as 0, because server 2.10 also compares consumers with it.
   return LIMITED_FIELDS.some((field) => {
     const limit = stream.after.consumer_limits?.[field] ?? 0
     return (before[field] ?? 0) > limit && (after?.[field] ?? 0) <= limit

@@ -6,8 +6,8 @@ import type {Difference} from '#core/jetstream/config/fields.ts'
 import type {Asset} from '../config/defaults.ts'
 
 /**
- * A difference between the files and the server: an operation together with its loss, so that it
- * can be passed as either.
+ * A difference between the files and the server. Each change is also a `Loss`, and the change of a
+ * stream or consumer is also an `Operation`.
  */
 export type Change = StreamChange | ConsumerChange | KeyChange
 

@@ -21,7 +21,6 @@ export async function completeStreams(
   reporter: Reporter,
 ): Promise<Wanted> {
   const defaults = new AccountDefaults(api)
-  // Each chosen size leaves room for the new streams that are still to come.
   for (const [name, {config}] of wanted) {
     if (config && !existing.has(name)) defaults.upcoming.set(name, {config: {...config, name}})
   }
@@ -44,8 +43,8 @@ export async function completeStreams(
 }
 
 /**
- * The fields whose values may be chosen: those that are reset with null, and those of a new stream
- * that are missing or 0.
+ * The fields whose values may be chosen: those that are reset with null, those of a new stream that
+ * are missing or 0, and a size of -1 that the stream does not have already.
  */
 function listOpenFields(given: Json, before: StreamConfig | undefined): OpenField[] {
   return (['max_bytes', 'num_replicas'] as const).filter((field) => {
@@ -59,7 +58,8 @@ function listOpenFields(given: Json, before: StreamConfig | undefined): OpenFiel
 /**
  * The size for an existing stream. A chosen size below the default can be a share of the free
  * storage, which would differ in each run, so that `apply` would always find a change. A stream
- * with a size then keeps it, up to the default. If the file has -1, it keeps it in any case.
+ * with a size then keeps it, up to the default. If the file has -1, the stream keeps its size,
+ * whatever was chosen.
  */
 function toStableSize(chosenSize: Integer, given: Json, before: StreamConfig): Integer {
   const presentSize = before.max_bytes ?? 0

@@ -80,8 +80,6 @@ export async function protectAffected(
     wanted.get(name)?.preventDelete ?? isMarked((await read(name))?.config)
 
   for (const change of changes.filter((one) => isLoss(one) && !one.forbidden)) {
-    // `otherStreams` lose messages through this change, and `later` counts the messages that an
-    // interest stream deletes once inactive consumers are gone.
     const affected = [...(change.otherStreams ?? [])]
     const losesMessages = change.messages > 0 || change.later !== undefined
     if (change.kind === 'consumer' && losesMessages) affected.push(change.stream)

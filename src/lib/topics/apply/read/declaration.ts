@@ -10,7 +10,7 @@ import type {Protection} from './values.ts'
 export type DeclarationKind =
   // A stream with settings.
   | 'stream'
-  // Nothing but a name, which defines a stream with the default settings.
+  // Nothing but a name. Unlike an addition, it counts as the definition of the stream.
   | 'bareStream'
   // Consumers, keys or a protection without settings, for a stream that may be defined elsewhere.
   | 'addition'
