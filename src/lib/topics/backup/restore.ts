@@ -197,7 +197,7 @@ async function finishRestore(
     if (verdict instanceof Error) throw verdict
     if (verdict && verdict !== 'gone') return readStreamInfo(verdict)
 
-    // The result was lost with the connection, so only polling can show that the stream is there.
+    // The result may have been lost with the connection. Polling can still find the stream.
     const restored = await waitAtMost(
       MAX_MISSED * api.timeout,
       Promise.race([polled, upload.failed]),
@@ -211,7 +211,7 @@ async function finishRestore(
 
 /**
  * Requests the stream once in each `--timeout`, in case the verdict is lost. It fails the upload if
- * the cluster has replaced the stream, or after `MAX_MISSED` requests without a response.
+ * the cluster has replaced the stream, or if `MAX_MISSED` requests in a row get no response.
  *
  * @returns `polled`, which resolves one `--timeout` after the stream was found complete, so that a
  *   late verdict can still come first

@@ -55,7 +55,7 @@ class SendWindow {
     return this.freeBuffers.pop() ?? Buffer.allocUnsafeSlow(size)
   }
 
-  /** @param buffer that of the chunk, if this is its last part */
+  /** @param buffer the buffer of the chunk, if `part` is its last part */
   add(part: Buffer, buffer: Buffer | undefined): void {
     if (!this.isFirstPartSent) this.firstPart = part
     this.isFirstPartSent = true

@@ -1,6 +1,6 @@
-// The state of `nats browse`. A section (keys 1 to 6) has a stack of pages, of which the last one
-// is visible. A page has a view for each of its tabs. A view reads and draws its data; a list
-// asks only for the items that are visible. Actions are command lines that run as in `nats shell`.
+// The state of `nats browse`. Choosing a section (keys 1 to 6) begins a new stack of pages, of
+// which the last one is visible. A page has a view for its current tab. A view reads and draws its
+// data. Actions are command lines that run as in `nats shell`.
 //
 // `LiveView` calls `load` and `draw` in rounds, and `press` for each key. A key that needs other
 // data makes a request, which begins a new round. Until that request is complete, keys that depend
@@ -164,7 +164,7 @@ export class Browser {
     return true
   }
 
-  /** Escape overtakes the queued keys, so that it can cancel them. */
+  /** Except during a switch of the context, escape overtakes the queued keys, to cancel them. */
   private isBehindQueue(key: string): boolean {
     return this.isSwitching || (key !== 'escape' && this.queuedKeys.length > 0)
   }
@@ -226,7 +226,8 @@ export class Browser {
 
   private async submitPrompt({apply}: Prompt, text: string): Promise<void> {
     const search = new AbortController()
-    // The request begins now, so that the next keys are queued until there is a result.
+    // The request begins now, so that keys that depend on the data are queued. The next `load`
+    // completes it, even if a search is still running.
     this.latestRequest++
 
     try {
@@ -280,7 +281,7 @@ export class Browser {
     this.requestData()
   }
 
-  /** Drops the queued keys. Stops a search if there is one, and otherwise closes the page. */
+  /** Drops the queued keys. Stops a search, or else closes the page unless it is the only one. */
   private goBack(): void {
     this.queuedKeys = []
     this.search?.abort()
@@ -332,7 +333,7 @@ export class Browser {
     return `${this.loadError}\n\nPress r to try again, c for another context, or 5 for the servers.`
   }
 
-  /** The titles of the pages, of which the first are left out if needed, and the place. */
+  /** If the line is too long, the titles of the first pages are left out. */
   private title(): string {
     const {page, pages, target} = this
     // The user must always see which server a key changes, so the title is shortened instead.

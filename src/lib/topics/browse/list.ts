@@ -46,7 +46,7 @@ export type ListSource = {
  */
 export class ListView implements View {
   private readonly source: ListSource
-  /** The window that was read last. After scrolling, `first` differs from `firstVisible`. */
+  /** The window that was read last. After scrolling, `first` lags until the next `load`. */
   private loaded: ListResult & {first: number} = {items: [], total: 0, order: '', first: 0}
   /** Loads can overlap. The results of earlier queries are dropped. */
   private latestQuery: Query | undefined

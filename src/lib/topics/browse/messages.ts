@@ -66,7 +66,7 @@ export class MessageView implements View {
   private readonly options: Options
   /** The subject that the user typed, or ''. It replaces `options.subjects`. */
   private subject = ''
-  /** All that the rows depend on, as JSON. While that is the same, they are not read again. */
+  /** What the rows were read for, as JSON. `load` reads again if that changes, or after `goTo`. */
   private loadedKey = ''
   private lastSearch = ''
 

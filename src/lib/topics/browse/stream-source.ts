@@ -188,8 +188,8 @@ export function findWorstProblem(stream: StreamSnapshot): Problem | undefined {
   // `readConsumers` leaves `created` empty for a consumer that cannot be reached.
   const silent = consumers.find(({created}) => !created)
   if (silent) return {severity: 'critical', evidence: `${silent.name} cannot be reached`}
-  const setup = createStreamFacts(info, consumers, {observation, origin})
-  const [worst] = worstFirst(findProblems(setup, URGENT))
+  const facts = createStreamFacts(info, consumers, {observation, origin})
+  const [worst] = worstFirst(findProblems(facts, URGENT))
   if (!worst) return undefined
   const {severity, consumer, evidence} = worst
   return {severity, evidence: consumer ? `${consumer} ${evidence}` : evidence}

@@ -1,6 +1,6 @@
 // When a consumer gives up on a message, the server publishes an advisory. A "letter" is such an
 // advisory, and a "store" is a stream that keeps them. A letter has only the position of its
-// message. The message stays in its own stream, which this folder calls the "origin".
+// message in the stream of the consumer, which this folder calls the "origin".
 
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'

@@ -110,7 +110,7 @@ async function* readStream(
   }
 }
 
-/** Takes the message of a letter from a batch, or else from HELD_STREAM. */
+/** If the batch lacks a message of a work queue or interest stream, it may be in HELD_STREAM. */
 async function findMessage(
   letter: Letter,
   origin: LetterOrigin,

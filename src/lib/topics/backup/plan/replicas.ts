@@ -23,9 +23,9 @@ export type RestoreLine = {
 /**
  * Advises to restore the origins of sources with one replica, and to raise their replicas before
  * the other streams are restored. The advice for after the restore first deletes the origins and
- * the streams with sources.
+ * the streams with sources. If an existing stream copies from an origin, it only names the risk.
  *
- * @returns the warnings for before and after the restore; undefined if there is no such risk
+ * @returns the warnings for before and after the restore; undefined if no origin is at risk
  */
 export async function adviseOneReplica(
   api: JetStreamApi,

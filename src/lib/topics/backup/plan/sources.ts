@@ -71,8 +71,8 @@ function planHeaders(position: SourcePosition, plan: RestorePlan, origin: Origin
     return isAhead ? keepUncertain(position, explainOlderAhead(origin)) : {headers: 'keep', warning}
   }
 
-  // With the saved identity, the server begins at the start of the source. That is right if
-  // --config sets a later start, or if the origin has nothing that can have been copied.
+  // If the headers keep their old identity, the server begins at the start of the source. That is
+  // right if --config sets a later start, or if the origin has nothing that can have been copied.
   const startsLater = position.hasChangedStart && (source.opt_start_seq ?? 0) > position.next
   if (header.identity && (startsLater || origin.end === 0)) return {headers: 'keep'}
   if (position.originDiffers) {

@@ -156,7 +156,7 @@ export function parseId(id: string): {sequence: string; time: number; subject: s
 }
 
 /**
- * Adds to `copies` the letters that were not selected, but whose consumers receive one of them.
+ * Adds to `copies` the letters that were not selected, but whose consumers receive a copy.
  * Replaying these letters later would deliver the message once more.
  */
 export async function addOtherLetters(

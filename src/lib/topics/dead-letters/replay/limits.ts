@@ -156,8 +156,8 @@ function mayDeleteOriginalsEarly(
   if (deletesOneEach && arriving.every(isBesideOriginal)) return false
 
   const subjects = new Set(arriving.flatMap(({places}) => places.map(({subject}) => subject)))
-  // Limits delete the oldest messages. This is an upper bound: it assumes that all gaps in the
-  // sequences (`num_deleted`) lie among these.
+  // `max_msgs` and `max_bytes` delete the oldest messages. This sequence is an upper bound: it
+  // assumes that all gaps (`num_deleted`) lie among those messages.
   const firstSurviving = plus(state.first_seq, plus(loss.messages, state.num_deleted ?? 0))
   return copies.some(({originals: [original]}) => {
     if (originKey(original) !== key) return false
