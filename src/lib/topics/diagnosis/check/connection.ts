@@ -14,7 +14,7 @@ import {inboxPrefix} from '#core/wire/internals.ts'
 import {
   alertFlags,
   criticalUnless,
-  durationLimit,
+  durationThreshold,
   judgeDuration,
   measureInSeconds,
   readLimits,
@@ -27,9 +27,9 @@ export const connection = defineCheck({
   suite: 'connections',
   flags: withDefaultsInHelp(
     {
-      ...alertFlags('connect', durationLimit, 'when connecting takes this long'),
-      ...alertFlags('rtt', durationLimit, 'when the server takes this long to answer a ping'),
-      ...alertFlags('req', durationLimit, 'when a request and its reply take this long'),
+      ...alertFlags('connect', durationThreshold, 'when connecting takes this long'),
+      ...alertFlags('rtt', durationThreshold, 'when the server takes this long to answer a ping'),
+      ...alertFlags('req', durationThreshold, 'when a request and its reply take this long'),
     },
     {
       'connect-warn': '500ms',
@@ -126,7 +126,7 @@ export const request = defineCheck({
     'match-headers': headerFlag(
       'Critical unless a header of the reply matches this regular expression (repeatable)',
     ),
-    ...alertFlags('response', durationLimit, 'when the reply takes this long'),
+    ...alertFlags('response', durationThreshold, 'when the reply takes this long'),
   },
   prepare(options) {
     const {subject, payload = '', 'match-payload': wanted} = options
@@ -191,7 +191,7 @@ export const credential = defineCheck({
       helpValue: 'LOCATION',
       summary: 'Credentials file, or env://, op://, nsc://',
     }),
-    ...alertFlags('validity', durationLimit, 'when it expires within this time'),
+    ...alertFlags('validity', durationThreshold, 'when it expires within this time'),
     'require-expiry': Flags.boolean({
       allowNo: true,
       default: true,

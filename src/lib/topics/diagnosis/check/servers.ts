@@ -13,7 +13,7 @@ import {
   checkFollowers,
   compareWithLimits,
   criticalUnless,
-  durationLimit,
+  durationThreshold,
   expectCount,
   judgeDuration,
   measureInSeconds,
@@ -35,14 +35,14 @@ export const server = defineCheck({
     ...alertFlags('mem', (summary) => bytesFlag({summary}), 'when it uses this much memory'),
     ...alertFlags('conn', (summary) => countFlag({summary}), 'at this many connections'),
     ...alertFlags('subs', (summary) => countFlag({summary}), 'at this many subscriptions'),
-    ...alertFlags('uptime', durationLimit, 'when it was started within this time'),
+    ...alertFlags('uptime', durationThreshold, 'when it was started within this time'),
     'auth-required': Flags.boolean({summary: 'Critical unless it requires authentication'}),
     'tls-required': Flags.boolean({summary: 'Critical unless it requires TLS'}),
     'js-required': Flags.boolean({summary: 'Critical unless JetStream is enabled'}),
-    'tls-cert-warn': durationLimit(
+    'tls-cert-warn': durationThreshold(
       'Warn when a certificate of the server expires within this time',
     ),
-    'tls-cert-crit': durationLimit(
+    'tls-cert-crit': durationThreshold(
       'Critical when a certificate of the server expires within this time',
     ),
   },

@@ -27,7 +27,7 @@ import {
   compareWithLimits,
   countLimit,
   criticalUnless,
-  durationLimit,
+  durationThreshold,
   judgeDuration,
   measureInSeconds,
   mergeVerdicts,
@@ -162,7 +162,7 @@ export const message = defineCheck({
     {
       stream: Flags.string({required: true, helpValue: 'STREAM', summary: 'Stream of the message'}),
       subject: textFlag('SUBJECT', 'Check the last message on this subject'),
-      ...alertFlags('age', durationLimit, 'when the message is this old'),
+      ...alertFlags('age', durationThreshold, 'when the message is this old'),
       content: textFlag('PATTERN', 'Critical unless the body matches this regular expression'),
       'body-timestamp': Flags.boolean({
         summary: 'Read the time of the message from its body, in seconds since 1970',

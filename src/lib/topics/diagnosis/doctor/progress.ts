@@ -50,10 +50,10 @@ export async function addSecondSample(system: System, servers: Servers, checks: 
     if (!sample) continue
 
     const observation = {...sample, earlier: toSample(stream)}
-    const setup = createStreamFacts(sample.info, sample.consumers, {observation})
+    const facts = createStreamFacts(sample.info, sample.consumers, {observation})
     stream.problems = [
       ...stream.problems.filter(({check}) => !PROGRESS_CHECKS.some((own) => own === check)),
-      ...findProblems(setup, [...PROGRESS_CHECKS]),
+      ...findProblems(facts, [...PROGRESS_CHECKS]),
     ]
     stream.hasTwoSamples = true
   }

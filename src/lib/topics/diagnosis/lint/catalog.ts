@@ -123,17 +123,17 @@ export type LintFinding = LintProblem & {check: StreamCheckName; severity: Sever
  * @param idle milliseconds after which an unused consumer is a problem
  */
 export function findProblems(
-  setup: StreamFacts,
+  facts: StreamFacts,
   checks: StreamCheckName[],
   {idle = Infinity} = {},
 ): LintFinding[] {
   // The configuration of a sealed stream is final, except for its replicas.
-  const useful = setup.stream.config.sealed
+  const useful = facts.stream.config.sealed
     ? checks.filter((check) => LINT_CHECKS[check].isAboutState || check === 'single-server')
     : checks
   const found = useful.flatMap((check) => {
     const {find, severity} = LINT_CHECKS[check]
-    return find(setup, {idle}).map((problem) => ({check, severity, ...problem}))
+    return find(facts, {idle}).map((problem) => ({check, severity, ...problem}))
   })
   const isExplained = ({check, consumer}: LintFinding) =>
     found.some(
@@ -156,8 +156,8 @@ export function streamAdvice(info: StreamInfo, before?: StreamInfo): string[] {
 export const consumerAdvice = (info: ConsumerInfo): string[] =>
   adviceOn(createStreamFacts(readStreamInfo({config: {name: info.stream_name}}), [info]))
 
-const adviceOn = (setup: StreamFacts): string[] =>
-  findProblems(setup, ALWAYS_WRONG).map(({check, consumer, evidence}) => {
-    const object = [setup.stream.config.name, ...(consumer ? [consumer] : [])].join(' > ')
+const adviceOn = (facts: StreamFacts): string[] =>
+  findProblems(facts, ALWAYS_WRONG).map(({check, consumer, evidence}) => {
+    const object = [facts.stream.config.name, ...(consumer ? [consumer] : [])].join(' > ')
     return `${object} ${evidence}. ${LINT_CHECKS[check].why}`
   })

@@ -88,7 +88,7 @@ export async function inspectStreams(
   api: JetStreamApi,
   name: string | undefined,
   checks: string[],
-  onStream: (setup: StreamFacts, info: StreamInfo) => void,
+  onStream: (facts: StreamFacts, info: StreamInfo) => void,
 ): Promise<Coverage> {
   const list = async (): Promise<Listing<ListedStream>> =>
     name === undefined

@@ -115,17 +115,17 @@ async function lintStreams(
 ): Promise<Result> {
   const {stream, checks} = options
   const streamChecks = checks.filter((check): check is StreamCheckName => check in LINT_CHECKS)
-  const found: {problem: LintFinding; setup: StreamFacts}[] = []
+  const found: {problem: LintFinding; facts: StreamFacts}[] = []
   const limited: LimitedConsumer[] = []
 
   const {unreachable, failures, unchecked, ...counts} = await inspectStreams(
     api,
     stream,
     checks,
-    (setup, {cluster}) => {
-      limited.push(...listLimitedConsumers(setup.stream.config.name, setup.consumers))
-      const problems = mergeReplicaProblems(findProblems(setup, streamChecks, options), cluster)
-      for (const problem of problems) found.push({problem, setup})
+    (facts, {cluster}) => {
+      limited.push(...listLimitedConsumers(facts.stream.config.name, facts.consumers))
+      const problems = mergeReplicaProblems(findProblems(facts, streamChecks, options), cluster)
+      for (const problem of problems) found.push({problem, facts})
     },
   )
 
@@ -134,13 +134,13 @@ async function lintStreams(
   let account = checks.includes('account') ? await api.optional(accountInfo) : undefined
   // Advice can do without the limits, as it must during an outage.
   if (found.length > 0) account ??= await inTime(accountInfo(api.asOptional))
-  const findings: LintReport['findings'] = found.map(({problem, setup}) => {
+  const findings: LintReport['findings'] = found.map(({problem, facts}) => {
     const {check, consumer, causes: _, ...rest} = problem
-    const {name} = setup.stream.config
+    const {name} = facts.stream.config
     const object = consumer ? `${name} > ${consumer}` : name
     return {
       ...toFinding(check, {object, ...rest}, options),
-      ...completeAdvice(problem, setup, version, options.flags, account),
+      ...completeAdvice(problem, facts, version, options.flags, account),
     }
   })
 

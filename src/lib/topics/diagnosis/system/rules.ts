@@ -399,11 +399,11 @@ function problemsOfStream(
   const problems = stream.problems.filter((problem) => problem.check === check)
   if (problems.length === 0 || !stream.info) return []
 
-  const setup = createStreamFacts(stream.info, [...stream.consumers.values()])
+  const facts = createStreamFacts(stream.info, [...stream.consumers.values()])
   const version = findVersion(system, stream)
   return problems.map((problem) => {
     const {consumer, evidence, severity, commands} = problem
-    const {command, ...advice} = completeAdvice(problem, setup, version, listDomainFlags(stream))
+    const {command, ...advice} = completeAdvice(problem, facts, version, listDomainFlags(stream))
     // Without any of these, the command is a plain `info`, and doctor shows its own instead.
     const hasCommand = commands ?? LINT_CHECKS[check].command ?? LINT_CHECKS[check].advice
     return {

@@ -20,7 +20,7 @@ import {
   compareWithLimits,
   countLimit,
   criticalUnless,
-  durationLimit,
+  durationThreshold,
   expectCount,
   type Follower,
   formatNames,
@@ -48,7 +48,7 @@ const atCountOrNone = (summary: string) => ({...COUNT, flag: countLimit(summary)
 const afterTime = (summary: string) => ({
   wanted: 'a duration',
   read: orNone(parseMilliseconds),
-  flag: durationLimit(summary),
+  flag: durationThreshold(summary),
 })
 const SWITCH = {wanted: 'true or false', read: parseSwitch}
 

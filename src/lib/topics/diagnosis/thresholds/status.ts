@@ -206,7 +206,7 @@ export const alertFlags = <Name extends string, F>(
   }
 
 /** A flag for the duration (ms) that raises an alert. Unlike `countLimit`, it has no -1. */
-export const durationLimit = (summary: string) => durationFlag({summary})
+export const durationThreshold = (summary: string) => durationFlag({summary})
 
 type Pair = Pick<CheckLimits, 'warn' | 'critical'>
 

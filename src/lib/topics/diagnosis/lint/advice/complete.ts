@@ -25,13 +25,13 @@ const showInfo = ({stream: {config}, problem: {consumer}}: Situation): string[] 
  */
 export function completeAdvice(
   problem: LintFinding,
-  setup: StreamFacts,
+  facts: StreamFacts,
   version: string,
   flags: string[] = [],
   account: AccountInfo = {},
 ): Pick<Finding, 'ways'> & {command: string} {
   const has = (behaviour: Behaviour) => serverHas(version, behaviour)
-  const situation = {...setup, problem, has, account}
+  const situation = {...facts, problem, has, account}
   const check = LINT_CHECKS[problem.check]
   const format = (commands: string[][]) => formatCommands(commands.map(toBucketCommand), flags)
   const toWay = ({text, commands}: Advice) => {

@@ -22,7 +22,7 @@ export type LintCheck = {
   isAlwaysWrong?: boolean
   /** Another check that describes the same warning better. */
   explainedBy?: string
-  find: (setup: StreamFacts, options: FindOptions) => LintProblem[]
+  find: (facts: StreamFacts, options: FindOptions) => LintProblem[]
   /** The command of a finding that has none of its own. The default is `info`. */
   command?: (situation: Situation) => string[] | undefined
   /** What can end a problem, if its command does not. */
@@ -67,10 +67,10 @@ type WithFlags = [evidence: string, ...flags: string[]]
 
 /** Finds at most one problem in a stream. With flags, its command is `stream edit`. */
 export const inStream =
-  (find: (stream: LintedStream, setup: StreamFacts) => WithFlags | undefined): LintCheck['find'] =>
-  (setup) => {
-    const [evidence, ...flags] = find(setup.stream, setup) ?? []
-    const edit = adviceCommand('stream', 'edit', [setup.stream.config.name], ...flags)
+  (find: (stream: LintedStream, facts: StreamFacts) => WithFlags | undefined): LintCheck['find'] =>
+  (facts) => {
+    const [evidence, ...flags] = find(facts.stream, facts) ?? []
+    const edit = adviceCommand('stream', 'edit', [facts.stream.config.name], ...flags)
     return evidence ? [{evidence, commands: flags.length > 0 ? [edit] : undefined}] : []
   }
 

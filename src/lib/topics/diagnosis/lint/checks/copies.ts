@@ -68,7 +68,7 @@ export const COPY_CHECKS = {
     severity: 'critical',
     title: 'Streams that store the same messages twice',
     why: 'They are processed twice. Each subject should reach a stream in only one way.',
-    find: (setup) => [...doubled(setup.stream), ...twice(setup)],
+    find: (facts) => [...doubled(facts.stream), ...twice(facts)],
     advice: () => [
       adviseWithGuide(
         'let each subject reach it in one way: a source or subject that you remove is no longer stored',
