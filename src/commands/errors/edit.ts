@@ -43,10 +43,8 @@ export default class ErrorsEdit extends NatsCommand {
     const number = args.code ?? maxOfList(numbers, 9999) + 1
     const present = errors.findIndex(({error_code}) => error_code === number)
     const index = present < 0 ? errors.length : present
-    const findInOtherTable = () =>
-      readErrorCodes(flags.errors).find(({error_code}) => error_code === number)
-    // Without a number the error is new, even if the other table has one with the next number.
-    const known = args.code === undefined ? undefined : (errors[index] ?? findInOtherTable())
+    const known =
+      errors[index] ?? readErrorCodes(flags.errors).find(({error_code}) => error_code === number)
     const text = errorToYaml(known ?? {...NO_ERROR, code: 400, error_code: number})
 
     const saved = await editText(
