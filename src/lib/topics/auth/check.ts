@@ -60,9 +60,9 @@ export const CHECKS = {
  * Checks all operators, accounts and users in the store.
  *
  * @param only the name of one operator to check
- * @param expiry milliseconds: JWTs that expire within this time are reported
+ * @param warnWithinMs JWTs that expire within this time are reported
  */
-export function checkStore(only: string | undefined, expiry: number) {
+export function checkStore(only: string | undefined, warnWithinMs: number) {
   const damaged: Finding[] = []
   const onBroken = ({message}: Error) => damaged.push(critical('damaged', 'store', message))
   const operators = listOperators(onBroken).filter(({name}) => only === undefined || name === only)
@@ -71,9 +71,9 @@ export function checkStore(only: string | undefined, expiry: number) {
 
   const findings = [
     ...damaged,
-    ...operators.flatMap((operator) => [...checkOperator(operator, expiry)]),
-    ...accounts.flatMap((account) => [...checkAccount(account, accounts, expiry)]),
-    ...users.flatMap((user) => [...checkUser(user, expiry)]),
+    ...operators.flatMap((operator) => [...checkOperator(operator, warnWithinMs)]),
+    ...accounts.flatMap((account) => [...checkAccount(account, accounts, warnWithinMs)]),
+    ...users.flatMap((user) => [...checkUser(user, warnWithinMs)]),
   ]
   return {
     findings,
@@ -96,16 +96,20 @@ const warning = (check: Check, object: string, evidence: string): Finding => ({
   evidence,
 })
 
-function* checkOperator({name, claims}: Operator, expiry: number): Iterable<Finding> {
+function* checkOperator({name, claims}: Operator, warnWithinMs: number): Iterable<Finding> {
   const object = `operator ${name}`
-  yield* checkClaims(object, claims, expiry)
+  yield* checkClaims(object, claims, warnWithinMs)
   const copies = describeCopies(name)
   if (copies) yield warning('copies', object, copies)
 }
 
-function* checkAccount(account: Account, accounts: Account[], expiry: number): Iterable<Finding> {
+function* checkAccount(
+  account: Account,
+  accounts: Account[],
+  warnWithinMs: number,
+): Iterable<Finding> {
   const object = `account ${account.name}`
-  yield* checkClaims(object, account.claims, expiry)
+  yield* checkClaims(object, account.claims, warnWithinMs)
   yield* checkCommas(object, account.claims.nats.default_permissions)
   for (const {role, template} of listRoles(account)) {
     yield* checkCommas(`role ${role} of ${account.name}`, template)
@@ -129,10 +133,10 @@ function* checkAccount(account: Account, accounts: Account[], expiry: number): I
   }
 }
 
-function* checkUser(user: User, expiry: number): Iterable<Finding> {
+function* checkUser(user: User, warnWithinMs: number): Iterable<Finding> {
   const {account, claims} = user
   const object = `user ${user.name} of ${account.name}`
-  yield* checkClaims(object, claims, expiry)
+  yield* checkClaims(object, claims, warnWithinMs)
   yield* checkCommas(object, claims.nats)
   if (!listUserSigners(account).includes(claims.iss)) {
     yield critical('signers', object, `signed by ${claims.iss}`)
@@ -155,29 +159,29 @@ function* checkUser(user: User, expiry: number): Iterable<Finding> {
   if (!hasPermissions(permissions) && !hasPermissions(account.claims.nats.default_permissions)) {
     yield warning('permissions', object, 'no permissions set')
   }
-  yield* checkMode(object, credsFile(account.operator.name, account.name, user.name))
+  yield* checkFileMode(object, credsFile(account.operator.name, account.name, user.name))
 }
 
-/** What operators, accounts and users have in common. */
-function* checkClaims(object: string, claims: Claims, expiry: number): Iterable<Finding> {
+/** Checks tags, validity times and the seed. `object` names their owner: `account SHOP`. */
+function* checkClaims(object: string, claims: Claims, warnWithinMs: number): Iterable<Finding> {
   const {nbf = 0, exp, sub, nats} = claims
   const tags = nats.tags?.filter((tag) => tag !== cleanTag(tag)) ?? []
   if (tags.length > 0) yield warning('tags', object, tags.join(', '))
 
   const left = exp ? Number(exp) * 1000 - Date.now() : Infinity
   if (left <= 0) yield critical('expired', object, `expired ${duration(-left)} ago`)
-  else if (left < expiry) yield warning('expired', object, `expires in ${duration(left)}`)
+  else if (left < warnWithinMs) yield warning('expired', object, `expires in ${duration(left)}`)
 
   const wait = Number(nbf) * 1000 - Date.now()
   if (wait > 0) {
     yield warning('rejected', object, `not valid yet: becomes valid in ${duration(wait)}`)
   }
 
-  if (hasKey(sub)) yield* checkMode(object, keyFile(sub))
+  if (hasKey(sub)) yield* checkFileMode(object, keyFile(sub))
   else yield warning('keys', object, keyFile(sub))
 }
 
-function* checkMode(object: string, file: string): Iterable<Finding> {
+function* checkFileMode(object: string, file: string): Iterable<Finding> {
   if (isAccessibleToOthers(file)) {
     yield {...critical('readable', object, file), command: shellLine`chmod 600 ${file}`}
   }

@@ -28,6 +28,7 @@ export const tagFlag = (summary: string) => repeatable('TAG', summary, {emptyMea
 export const cleanTag = (tag: string): string => tag.trim().toLowerCase()
 const clean = (tags: string[]) => [...new Set(tags.map(cleanTag).filter(Boolean))]
 
+/** Returns the `tags` field to assign to claims. It is undefined if no tag is left. */
 export function withTags(
   tags: string[] = [],
   added: string[] = [],
@@ -63,8 +64,9 @@ export function applyOperatorFlags(
 
 /** Parses a URL, but rejects invalid characters as servers do. The URL class would correct them. */
 function parseUrl(text: string): URL | undefined {
-  const isExact = !/[\s\0-\x1f\x7f]|%(?![\da-f]{2})/i.test(text)
-  return isExact && URL.canParse(text) ? new URL(text) : undefined
+  // White space, control characters and a `%` without two hex digits are invalid.
+  const hasValidCharacters = !/[\s\0-\x1f\x7f]|%(?![\da-f]{2})/i.test(text)
+  return hasValidCharacters && URL.canParse(text) ? new URL(text) : undefined
 }
 
 export function checkWebUrl(flag: string, text: string): void {

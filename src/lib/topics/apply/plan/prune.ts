@@ -26,6 +26,7 @@ import {forbiddenBy, isMarked} from './protection.ts'
  * Finds streams and consumers that an earlier run with this set created and that are no longer in
  * the files.
  *
+ * @param set the name from `--set`, which its members have in their metadata
  * @param changes the other changes
  * @throws CliError if a listing is incomplete; UsageError if nothing of the set would remain, or if
  *   the files have consumers of a stream that would be deleted
@@ -36,18 +37,18 @@ export async function findObsolete(
   set: string,
   changes: Change[],
 ): Promise<Change[]> {
-  const isOwn = (config: Json) =>
+  const isInSet = (config: Json) =>
     isObject(config.metadata) && config.metadata[APPLY_SET_KEY] === set
   const all = await listReachableStreams(api)
   checkReached(listUnreachable(all), 'streams')
   const streams = all.items.filter(isOnline).filter(({config}) => !isTemporaryStream(config))
-  const found: Change[] = []
-  let kept = changes.filter(({action}) => action === 'create').length
+  const removals: Change[] = []
+  let remainingInSet = changes.filter(({action}) => action === 'create').length
 
-  const remove = async (
+  const planRemoval = async (
     removal: StreamOperation | ConsumerOperation,
     info: StreamInfo,
-    own: Protection,
+    protection: Protection,
   ) => {
     const change = {
       ...removal,
@@ -55,14 +56,14 @@ export async function findObsolete(
       differences: [],
       fixed: [],
     }
-    found.push({...change, forbidden: forbiddenBy(change, own)})
+    removals.push({...change, forbidden: forbiddenBy(change, protection)})
   }
 
   const limit = createListingLimiter()
   await forEachConcurrently(streams, CONCURRENCY.requests, async (info) => {
     const {name: stream} = info.config
-    const isObsolete = isOwn(info.config) && !wanted.get(stream)?.config
-    if (isOwn(info.config) && !isObsolete) kept++
+    const isObsolete = isInSet(info.config) && !wanted.get(stream)?.config
+    if (isInSet(info.config) && !isObsolete) remainingInSet++
     const count = info.state.consumer_count
     const listing =
       count > 0 ? await limit(() => listReachableConsumers(api, stream), count) : undefined
@@ -72,14 +73,14 @@ export async function findObsolete(
     if (isObsolete) {
       // Its consumers are deleted with it.
       const preventDelete = consumers.some(({config}) => isMarked(config)) || undefined
-      await remove({kind: 'stream', stream, action: 'delete', before: info.config}, info, {
+      await planRemoval({kind: 'stream', stream, action: 'delete', before: info.config}, info, {
         preventDelete,
       })
       return
     }
 
-    for (const {name: consumer, config} of consumers.filter((one) => isOwn(one.config))) {
-      const {consumers: inner, preventDelete} = wanted.get(stream) ?? {}
+    for (const {name: consumer, config} of consumers.filter((one) => isInSet(one.config))) {
+      const {consumers: wantedConsumers, preventDelete} = wanted.get(stream) ?? {}
       const removal = {
         kind: 'consumer',
         stream,
@@ -88,28 +89,28 @@ export async function findObsolete(
         before: config,
       } as const
 
-      if (inner?.has(consumer)) kept++
-      else await remove(removal, info, {preventDelete: preventDelete || undefined})
+      if (wantedConsumers?.has(consumer)) remainingInSet++
+      else await planRemoval(removal, info, {preventDelete: preventDelete || undefined})
     }
   })
 
-  const used = found.filter(
+  const stillNeededStreams = removals.filter(
     ({stream, consumer, forbidden}) => consumer === undefined && !forbidden && wanted.has(stream),
   )
-  if (used.length > 0) {
+  if (stillNeededStreams.length > 0) {
     throw new UsageError(
-      `--prune would delete ${joinWithAnd(used.map(formatAssetTitle).sort())}, for which the files still define consumers`,
+      `--prune would delete ${joinWithAnd(stillNeededStreams.map(formatAssetTitle).sort())}, for which the files still define consumers`,
       'add the stream definition, or remove the consumer definitions',
     )
   }
-  if (found.length > 0 && kept === 0) {
+  if (removals.length > 0 && remainingInSet === 0) {
     throw new UsageError(
       `--prune would delete all of set ${set}, because the files define none of its resources`,
       'check -f and --set; to delete the whole set, delete its streams with `nats stream rm`',
     )
   }
 
-  return found
+  return removals
 }
 
 /** @throws CliError that names the missing streams or consumers */

@@ -15,7 +15,7 @@ export type Keys = Map<string, Buffer>
  */
 export const MAX_VALUE_SIZE = 64 * 2 ** 20
 
-const FORMS = 'the value must be a string, {file: PATH} or {env: NAME}; put JSON in quotes'
+const EXPECTED_FORMS = 'the value must be a string, {file: PATH} or {env: NAME}; put JSON in quotes'
 
 export type KeySource = Omit<FileSource, 'dialect'> & {
   /**
@@ -65,8 +65,8 @@ function readValue(source: KeySource, entry: YamlEntry): Buffer | undefined {
   }
 
   if (document.isNull(entry)) return fault('there is no value; write "" for an empty one')
-  // Errors about tags and lists would contain the value.
-  if (document.isList(entry) || /^!./.test(entry.node?.tag ?? '')) return fault(FORMS)
+  // The usual errors about lists and YAML tags (an unquoted `!secret`) could contain the value.
+  if (document.isList(entry) || /^!./.test(entry.node?.tag ?? '')) return fault(EXPECTED_FORMS)
 
   if (!document.isMapping(entry)) {
     const text = readTextValue(source, entry, name)
@@ -74,17 +74,17 @@ function readValue(source: KeySource, entry: YamlEntry): Buffer | undefined {
   }
 
   const [reference, ...others] = document.entries(entry, name).values()
-  if (!reference || document.isNull(reference)) return fault(FORMS)
+  if (!reference || document.isNull(reference)) return fault(EXPECTED_FORMS)
 
   const text = readTextValue(source, reference, name)
-  if (!text || others.length > 0) return fault(FORMS)
+  if (!text || others.length > 0) return fault(EXPECTED_FORMS)
 
   if (reference.key === 'env') {
     const value = env[text]
     return value ? Buffer.from(value) : fault(`the variable ${text} is not set, or empty`)
   }
 
-  if (reference.key !== 'file') return fault(FORMS)
+  if (reference.key !== 'file') return fault(EXPECTED_FORMS)
   try {
     return source.readBytes(text)
   } catch (error) {

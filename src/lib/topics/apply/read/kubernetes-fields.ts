@@ -29,7 +29,11 @@ const RENAMED: {[field: string]: string} = {
 export const camelCase = (name: string) =>
   name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase())
 
-/** If a field has several names, `export` writes the last one. */
+/**
+ * Maps the names in manifests to ours. If a field has several names, `export` writes the last one.
+ * Nested tables are recognized by a field: a mirror or source has `external`, a subject transform
+ * has `dest`, and `republish` has both `dest` and `headers_only`.
+ */
 const mapFieldNames = (fields: Fields) => {
   const names = Object.fromEntries(
     Object.keys(fields).map((name) => [RENAMED[name] ?? camelCase(name), name]),
@@ -69,6 +73,7 @@ export const PROTECTION = ['preventUpdate', 'preventDelete'] as const
 
 export type Resource = {
   fields: Fields
+  /** Its name in messages: `a Stream`. */
   what: string
   dialect: Dialect
   /** The prefix of the name of the stream, for buckets. */
@@ -89,9 +94,9 @@ export type Resource = {
 
 const without = (fields: string[]) => (path: string) => !fields.includes(path)
 const only = (fields: string[]) => (path: string) =>
-  fields.includes(path.split('.', 1)[0]!) && hasInner(path)
+  fields.includes(path.split('.', 1)[0]!) && hasNested(path)
 /** Whether the controller has a field that is in an object of a stream, such as `republish`. */
-const hasInner = without([
+const hasNested = without([
   'placement.preferred',
   'republish.headers_only',
   'mirror.consumer',
@@ -131,7 +136,7 @@ export const RESOURCES = {
       deny_delete: false,
       deny_purge: false,
     },
-    has: (path) => path !== 'allow_batched' && hasInner(path),
+    has: (path) => path !== 'allow_batched' && hasNested(path),
     convert: {},
   },
   Consumer: {

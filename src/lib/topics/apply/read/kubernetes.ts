@@ -8,7 +8,7 @@ import {CONNECTION_FIELDS, readTarget} from './targets.ts'
 import {type FileSource, readConfigFields, readProtection, readTextValue} from './values.ts'
 
 /** Resources of the controller that configure nothing on a server. */
-const OTHERS = ['Account', 'StreamTemplate']
+const OTHER_KINDS = ['Account', 'StreamTemplate']
 
 /**
  * Reads a resource, or a list of them as kubectl prints it. Other resources are skipped, because
@@ -42,7 +42,8 @@ export function readResource(
   }
 
   if (!resource) {
-    if (document.oneOf(entries.get('kind')!, 'kind', [...Object.keys(RESOURCES), ...OTHERS])) {
+    // A kind that is in neither list becomes a fault of the document.
+    if (document.oneOf(entries.get('kind')!, 'kind', [...Object.keys(RESOURCES), ...OTHER_KINDS])) {
       reporter.notice(`ignored ${kind}: it is not a stream, consumer or bucket`)
     }
     return []
@@ -55,16 +56,16 @@ export function readResource(
   }
 
   const metadata = entries.get('metadata')
-  const identity = metadata && document.entries(metadata, 'metadata')
-  const words = ['namespace', 'name'].flatMap((key) => {
-    const entry = identity?.get(key)
+  const metadataEntries = metadata && document.entries(metadata, 'metadata')
+  const namespaceAndName = ['namespace', 'name'].flatMap((key) => {
+    const entry = metadataEntries?.get(key)
     return entry ? [document.text(entry, key)] : []
   })
 
   return [
     {
       ...readSpec({...source, dialect: resource.dialect, isForeign: true}, resource, spec),
-      resource: words.join('/'),
+      resource: namespaceAndName.join('/'),
     },
   ]
 }
@@ -76,8 +77,8 @@ function readSpec(
 ): Declaration {
   const {document, reporter} = source
   const isConsumer = fields === CONSUMER_FIELDS
-  const others = [...CONNECTION_FIELDS, ...PROTECTION, ...(isConsumer ? ['streamName'] : [])]
-  const read = readConfigFields(source, spec, fields, what, others)
+  const nonConfigKeys = [...CONNECTION_FIELDS, ...PROTECTION, ...(isConsumer ? ['streamName'] : [])]
+  const read = readConfigFields(source, spec, fields, what, nonConfigKeys)
 
   // The default of a resource also replaces null and an empty text.
   const given = Object.entries(read).filter(

@@ -14,13 +14,16 @@ export const CONNECTION_FIELDS = [
   'tlsFirst',
 ] as const
 
-/** The connection of a resource; without fields that are empty. */
+/**
+ * The connection of a resource, as texts to compare. A list is sorted and joined, and a mapping
+ * such as `tls` is reduced to its name. Fields that are empty or `false` are left out.
+ */
 export type FileTarget = {[field in (typeof CONNECTION_FIELDS)[number]]?: string}
 
 /**
  * Fields whose values differ only for different servers or accounts, with their names for errors.
  */
-const PLACES = {
+const DISTINGUISHING_FIELDS = {
   servers: 'servers',
   jsDomain: 'domains',
   creds: 'credentials',
@@ -45,6 +48,7 @@ export function readTarget(source: FileSource, entries: Map<string, YamlEntry>):
   return Object.fromEntries(texts.filter(([, text]) => text !== ''))
 }
 
+/** Only manifests have a `target`. `place` is the file, line and column. */
 type Located = {target?: FileTarget; place: string}
 
 /**
@@ -76,8 +80,11 @@ export function selectTarget<T extends Located>(found: T[], account: string | un
     ({target}) => account === undefined || !target || target.account === account,
   )
 
-  for (const [field, plural] of Object.entries(PLACES)) {
-    const places = collectPlaces(chosen, (target) => target[field as keyof typeof PLACES])
+  for (const [field, plural] of Object.entries(DISTINGUISHING_FIELDS)) {
+    const places = collectPlaces(
+      chosen,
+      (target) => target[field as keyof typeof DISTINGUISHING_FIELDS],
+    )
     if (places.size > 1) {
       throw new UsageError(
         `the manifests are for several ${plural}: ${formatPlaces(places)}`,
@@ -89,7 +96,7 @@ export function selectTarget<T extends Located>(found: T[], account: string | un
   return chosen
 }
 
-/** The different values of a field, each with the place of the first. */
+/** The different values of a field, each with the place in the files where it first occurs. */
 function collectPlaces(
   found: Located[],
   read: (target: FileTarget) => string | undefined,

@@ -21,8 +21,8 @@ import {checkSubject} from '#core/message/subject.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 /**
- * The fields by the names that a file uses for them. A path such as `external.api` is a field of an
- * object.
+ * Maps the names that a file format uses to those of the API: `replicas` to `num_replicas`. A path
+ * such as `external.api` is a field of a nested object.
  */
 export type Dialect = (fields: Fields) => Map<string, string>
 
@@ -98,7 +98,7 @@ export function readConfigFields(
   const names = dialect(fields)
   const entries = document.entries(value, what)
   document.checkKeys(entries, [...names.keys(), ...callerKeys], what, '', (key) =>
-    findKey(key, fields, names),
+    suggestKey(key, fields, names),
   )
 
   const config: Json = {}
@@ -125,7 +125,7 @@ export function readConfigFields(
 }
 
 /** The name that a format has for the setting that an unknown key stands for. */
-function findKey(key: string, fields: Fields, names: Map<string, string>): string | undefined {
+function suggestKey(key: string, fields: Fields, names: Map<string, string>): string | undefined {
   const [field, nestedName] = findField(key, fields)?.split('.') ?? []
   const [written] = [...names].findLast(([, name]) => name === field) ?? []
   return written && nestedName ? `${nestedName} below ${written}` : written
@@ -264,7 +264,7 @@ function readList(
   })
 }
 
-/** Reads an object. The name of a stream is enough for a mirror or source. */
+/** Reads an object. For a mirror or source, which has `external`, a stream's name is enough. */
 function readObject(source: FileSource, value: YamlValue, fields: Fields, name: string): Json {
   const {document} = source
   const isName = fields.name && !document.isMapping(value) && !document.isList(value)
@@ -378,6 +378,7 @@ function parseText(written: string, kind: FieldKind): unknown {
   const text = /^unlimited$/i.test(written) ? '-1' : written
   if (kind === 'flag') return /^(true|false)$/i.test(text) ? /^t/i.test(text) : undefined
   if (kind === 'duration') {
+    // In the API, an unlimited duration is 0.
     return text === '-1' ? 0 : (parseInteger(text) ?? readDurationLimit(text))
   }
   if (kind === 'time') return toRfc3339(text)
@@ -403,15 +404,15 @@ function parseText(written: string, kind: FieldKind): unknown {
   return kind.oneOf.find((one) => plain(one) === plain(text))
 }
 
-/** `$${` is a plain `${`. */
+/** Matches `${NAME}`, `${NAME:-default}`, and `$${`, which stands for a plain `${`. */
 const VARIABLE = /\$(\$\{)|\$\{([a-z_]\w*)(?::-([^}]*))?\}/gi
 
 /** Texts for people and other programs, which contain `${` for other reasons. */
 const PROSE = /^(description$|metadata\.|keys\.)/
 
 /**
- * Reads a text and inserts variables, except into descriptions, metadata and keys of JSON and
- * formats of other programs.
+ * Reads a text and inserts variables. In JSON and in the formats of other programs, none are
+ * inserted if `name`, the path of the field, matches `PROSE`.
  */
 export function readTextValue(
   {document, env, isForeign}: Pick<FileSource, 'document' | 'env' | 'isForeign'>,
@@ -435,7 +436,7 @@ export function readTextValue(
   })
 }
 
-/** Writes a text so that `readTextValue` returns it again. */
+/** Replaces `${` with `$${`, so that `readTextValue` inserts no variable there. */
 export const escapeVariables = (text: string): string => text.replace(/\$\{/g, '$$$&')
 
 const UNITS = ['', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']

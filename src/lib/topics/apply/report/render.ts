@@ -46,7 +46,7 @@ export const toRecord = (change: Change) => ({
 })
 
 const SIGNS = {create: '+', update: '~', recreate: '!', delete: '-'} as const
-const MAX_VALUE = 60
+const MAX_VALUE_LENGTH = 60
 
 /** Renders a line for each change, and the number of changes. */
 export async function renderPlan(
@@ -98,15 +98,18 @@ export function summarizeChanges(changes: Change[]): string {
   return `${counted(changes.length, 'change')}: ${counts.join(', ')}`
 }
 
-/** @param completeAdvice gets the remarks, but not the values, which can read like a command */
-function renderDetails(change: Change, completeAdvice = (remarks: string) => remarks): string {
+/**
+ * @param addFlags adds flags to the commands that the remarks suggest. It does not get the values,
+ *   which can read like a command.
+ */
+function renderDetails(change: Change, addFlags = (remarks: string) => remarks): string {
   const {fixed, forbidden, problem, unchecked} = change
   const previousOwners = change.kind === 'stream' && change.previousOwners
   const isLeftover =
     change.kind === 'stream' && change.action === 'delete' && isTemporaryStream(change.before)
   const names = fixed.map((field) => writtenName(field, change))
 
-  const values = change.kind === 'key' ? valueChange(change) : listSettings(change).join(', ')
+  const values = change.kind === 'key' ? describeKeyValue(change) : listSettings(change).join(', ')
   const remarks = [
     fixed.length > 0 &&
       !forbidden &&
@@ -114,31 +117,31 @@ function renderDetails(change: Change, completeAdvice = (remarks: string) => rem
     ...describeLoss(change, change),
     unchecked && `not checked ${unchecked}`,
     isLeftover && 'left by a run of apply that was killed',
-    previousOwners && !forbidden && !problem && movedFrom(previousOwners),
+    previousOwners && !forbidden && !problem && describeTakenSubjects(previousOwners),
     forbidden && `not applied, because ${forbidden} is set`,
     problem && `not possible: ${problem}`,
     problem && change.hint,
   ].filter(Boolean)
-  const parts = [values, completeAdvice(remarks.join('; '))].filter(Boolean)
+  const parts = [values, addFlags(remarks.join('; '))].filter(Boolean)
   return parts.length > 0 ? `: ${parts.join('; ')}` : ''
 }
 
-const valueChange = ({action, value}: KeyChange) => {
+const describeKeyValue = ({action, value}: KeyChange) => {
   const size = counted(value.data.length, 'byte')
   if (action === 'create') return size
   return action === 'update' ? `changes (${size})` : `${size}, set again with its bucket`
 }
 
-const movedFrom = (streams: string[]): string =>
-  `takes subjects from ${truncate(joinWithAnd(streams), MAX_VALUE)}: messages published at that moment are not stored`
+const describeTakenSubjects = (streams: string[]): string =>
+  `takes subjects from ${truncate(joinWithAnd(streams), MAX_VALUE_LENGTH)}: messages published at that moment are not stored`
 
 type ConfigChange = StreamChange | ConsumerChange
 
 const listSettings = (change: ConfigChange): string[] =>
-  change.action === 'create' ? renderSettings(change) : changedSettings(change)
+  change.action === 'create' ? renderNewSettings(change) : renderChangedSettings(change)
 
 /** The settings of a new stream, bucket or consumer that differ from the defaults. */
-function renderSettings(change: ConfigChange): string[] {
+function renderNewSettings(change: ConfigChange): string[] {
   const after: Json = change.after ?? {}
   // A mirror has no subjects.
   const hidden = ['name', `metadata.${APPLY_SET_KEY}`, ...(after.mirror ? ['subjects'] : [])]
@@ -150,7 +153,7 @@ function renderSettings(change: ConfigChange): string[] {
     )
 }
 
-function changedSettings(change: ConfigChange): string[] {
+function renderChangedSettings(change: ConfigChange): string[] {
   const {before = {}, after = {}} = change
   const fields = getAssetFields(change)
   return change.differences.map(({field, old, new: fresh}: Difference) => {
@@ -176,7 +179,7 @@ function renderValue(field: string, value: unknown, config: Json, fields: Fields
     value ?? (path.length === 1 && fields[field] ? unsetValue(fields[field], config) : undefined)
   const kind = findFieldKind(path, fields)
   if (effective === undefined) return kind === 'flag' ? 'false' : 'none'
-  return truncate(formatValue(kind, effective), MAX_VALUE)
+  return truncate(formatValue(kind, effective), MAX_VALUE_LENGTH)
 }
 
 function formatValue(kind: FieldKind | undefined, value: unknown): string {

@@ -9,9 +9,9 @@ import {askText} from '#core/output/prompt/ask.ts'
 import {insertHashes} from '../jwt/account-hash.ts'
 import type {Mapping, Mappings} from '../jwt/claims.ts'
 
-const SOURCE = 'Subject that messages are published to'
-export const sourceArg = Args.string({description: SOURCE})
-export const askSource = (): Promise<string> => askText(SOURCE, 'SOURCE')
+const SOURCE_DESCRIPTION = 'Subject that messages are published to'
+export const sourceArg = Args.string({description: SOURCE_DESCRIPTION})
+export const askSource = (): Promise<string> => askText(SOURCE_DESCRIPTION, 'SOURCE')
 
 const EXAMPLE = '[{subject: new.orders, weight: 20, cluster: east}]'
 const FIELDS = ['subject', 'weight', 'cluster']
@@ -85,6 +85,7 @@ const sumWeights = (targets: Mapping[]) =>
 /** Adds targets to the mapping of a subject. Refuses mappings that servers would reject. */
 export function withMapping(mappings: Mappings, source: string, added: Mapping[]): Mappings {
   const all = [...(findTargets(mappings, source) ?? []), ...added]
+  // This throws for an invalid mapping. Any key will do to turn `{{account-hash()}}` into a token.
   for (const {subject} of added) subjectMapping(source, insertHashes(subject, 'any account'))
   const twice = all.find(
     ({subject}, i) => all.findIndex((other) => other.subject === subject) !== i,

@@ -7,6 +7,9 @@ import type {AccountClaims, Claims} from '../jwt/claims.ts'
 import {findUserKey} from '../store/select.ts'
 import {type Account, ignoreBroken, listUsers, revokedUntil} from '../store/store.ts'
 
+// A revocation is a time, stored in the account for a user's key or for `*`. It invalidates the
+// JWTs that were issued until then.
+
 /** The seconds by which clocks may differ. A later time was set on purpose. */
 const MAX_AHEAD = 300
 
@@ -64,11 +67,11 @@ export function addRevocation(nats: AccountClaims, account: Account, key: string
   add(key, at ?? Math.floor(Date.now() / 1000))
   if (at !== undefined) return
 
-  // A JWT can be dated ahead: by another clock, or to follow a revocation in the same second.
+  // Stored JWTs can be dated ahead, by another clock or by `findEarliestIssue`. Revoke them too.
   for (const {claims} of listUsers(account, ignoreBroken)) {
     if (key !== '*' && claims.sub !== key) continue
     const issued = Number(claims.iat ?? 0)
-    // A revocation of all users until then would prevent new ones.
+    // Revoking `*` until a time far ahead would block new users, so only this user is revoked.
     add(isFarAhead(issued) ? claims.sub : key, issued)
   }
 }

@@ -49,7 +49,10 @@ export const permissionFlags = {
 export const splitSubjects = (list: string): string[] =>
   list.split(/,(?![^{]*\}\})/).map((subject) => subject.trim())
 
-/** Only flags are split: elsewhere a comma may come from a client, who could add subjects. */
+/**
+ * Splits the values of the subject flags at commas. `applyPermissionFlags` does not, because its
+ * subjects may contain text from a client, who could add subjects with a comma.
+ */
 export function splitPermissionFlags<F extends FlagValues<typeof permissionFlags>>(flags: F): F {
   const lists = ['pub-allow', 'pub-deny', 'sub-allow', 'sub-deny'] as const
   const split = lists.map((name) => [name, flags[name]?.flatMap(splitSubjects)])
@@ -148,11 +151,11 @@ function changeRules(before: Rules = {}, given: Rules, prefix: string, isRole: b
     const flag = `${prefix}-${kind}`
     if (!list) continue
 
-    const queues = list.filter((subject) => checkPermission(subject, flag, isRole))
+    const withQueueGroup = list.filter((subject) => checkPermission(subject, flag, isRole))
     // Servers would read the queue group as a part of the subject.
-    if (queues[0] !== undefined && list.some(hasTemplate)) {
+    if (withQueueGroup[0] !== undefined && list.some(hasTemplate)) {
       throw new UsageError(
-        `${flag}: ${quote(queues[0])} has a queue group, which cannot be combined with functions`,
+        `${flag}: ${quote(withQueueGroup[0])} has a queue group, which cannot be combined with functions`,
       )
     }
 
@@ -191,7 +194,7 @@ function checkPermission(subject: string, flag: string, isRole: boolean): boolea
  * Subjects of roles may contain functions, which servers replace for each user
  * (https://docs.nats.io/using-nats/nats-tools/nsc/signing_keys#template-functions).
  */
-const FUNCTION = /^(?:(?:account-)?(?:name|subject)\(\)|(?:account-)?tag\([^()\s]+\))$/
+const TEMPLATE_FUNCTION = /^(?:(?:account-)?(?:name|subject)\(\)|(?:account-)?tag\([^()\s]+\))$/
 const hasTemplate = (subject: string): boolean => subject.includes('{{')
 
 /** Replaces each function with a plain token, and throws for an invalid one. */
@@ -203,7 +206,7 @@ function withoutTemplates(subject: string, flag: string): string {
     )
 
   const plain = subject.replace(/\{\{\s*(.*?)\s*\}\}/g, (call, name) => {
-    if (FUNCTION.test(name)) return 'x'
+    if (TEMPLATE_FUNCTION.test(name)) return 'x'
     throw fail(call)
   })
   if (hasTemplate(plain)) throw fail(subject)
@@ -211,8 +214,8 @@ function withoutTemplates(subject: string, flag: string): string {
 }
 
 /**
- * Checks that a user and its account have the tags in denied subjects. Otherwise servers reject the
- * user.
+ * Checks that a user and its account have the tags that the role's denied subjects use:
+ * `{{tag(team)}}` needs a tag `team:…`. Otherwise servers reject the user.
  */
 export function checkRoleTags(
   {role, template}: Role,
@@ -233,6 +236,7 @@ export function checkRoleTags(
   }
 }
 
+/** Returns the text if it is a network in CIDR form, without an IPv6 zone such as `%eth0`. */
 function checkNetwork(text: string): string {
   const [address = '', bits = '', ...more] = text.split('/')
   // `isIP` returns 0 for an invalid address, which then has no valid prefix length.
@@ -260,7 +264,7 @@ function normalizeTimeZone(name: string): string {
   try {
     const canonical = new Intl.DateTimeFormat('en', {timeZone: name}).resolvedOptions().timeZone
     if (canonical.toLowerCase() === name.toLowerCase()) return canonical
-    // An alias of another time zone: Intl does not return its correct case.
+    // For an alias, Intl returns another name, so only the case of the first letter is checked.
     if (/^[A-Z]/.test(name)) return name
   } catch {}
   throw new UsageError(

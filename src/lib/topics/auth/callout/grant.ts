@@ -15,22 +15,22 @@ export type Grant = {account?: string; name?: string; permissions?: Permissions;
 const MAX_REASON_LENGTH = 200
 
 /**
- * Lets a program decide about a client. The request only reaches its stdin.
+ * Lets a program decide about a client. It gets the request on stdin, as a line of JSON.
  *
  * @throws CliError with the reason for a refusal
  */
 export async function askProgram(
   argv: string[],
   request: CalloutRequest,
-  timeout: number,
+  timeoutMs: number,
 ): Promise<Grant> {
-  const signal = AbortSignal.timeout(timeout)
+  const signal = AbortSignal.timeout(timeoutMs)
   const input = Buffer.from(`${JSON.stringify(request)}\n`)
   const {stdout, stderr, failure} = await runProgram(argv, input, {signal, keepsStderr: true})
   if (failure === OUTPUT_LEFT_OPEN) {
-    throw new CliError(`the command took more than ${goDuration(timeout)}: ${failure}`)
+    throw new CliError(`the command took more than ${goDuration(timeoutMs)}: ${failure}`)
   }
-  if (signal.aborted) throw new CliError(`the command took more than ${goDuration(timeout)}`)
+  if (signal.aborted) throw new CliError(`the command took more than ${goDuration(timeoutMs)}`)
   if (!failure) return readGrant(stdout.toString())
 
   const {pass, auth_token: token} = request.connect_opts ?? {}
@@ -45,7 +45,7 @@ const invalid = (problem: string) =>
   new CliError(`the output of the command is invalid: ${problem}`)
 
 /**
- * No output and `true` choose nothing. Anything else but one object is refused: jq, for example,
+ * No output and `true` give an empty grant. Other output must be one JSON object: jq, for example,
  * prints `null` or `false` for an unknown user, and exits with 0.
  */
 export function readGrant(output: string): Grant {

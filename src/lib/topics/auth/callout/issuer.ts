@@ -24,6 +24,7 @@ export type Issuer = {
   signResponse(opened: OpenedRequest, verdict: Parameters<typeof signResponse>[1]): string
 }
 
+/** `signJwt` fills in `iss`. */
 const toClaims = ({request}: OpenedRequest, {name, expires}: Grant) => ({
   iss: '',
   sub: request.user_nkey,
@@ -68,6 +69,7 @@ export function createOperatorIssuer(operator: Operator, role: string | undefine
     signUser(opened, grant) {
       const account = findAccount(grant.account)
       const chosen = role === undefined ? undefined : findRole(account, role)
+      // A signing key without a role has no template.
       if (chosen?.template && grant.permissions) {
         throw new CliError(`the role ${role} sets the permissions, so the command cannot set them`)
       }

@@ -37,22 +37,24 @@ export type OpenedRequest = {
   expires: number
   /** How many seconds the server waits, give or take one. */
   lifetime: number
+  /** `seal` encrypts and `unseal` decrypts a response, if the request was encrypted. */
   seal(response: string): Uint8Array
   unseal(response: Uint8Array): string
 }
 
+/** Data that a curve key has encrypted begins with `xkv1`. */
 const isSealed = (data: Uint8Array) => Buffer.from(data.subarray(0, 4)).toString() === 'xkv1'
 
 /** @throws CliError if it cannot be decrypted, or no server has signed it */
 export function openRequest({data, headers}: Msg, xkeys: KeyPair[]): OpenedRequest {
-  const server = headers?.get('Nats-Server-Xkey') ?? ''
-  const key = isSealed(data) ? xkeys.find((one) => tryOpen(one, data, server)) : undefined
+  const serverXkey = headers?.get('Nats-Server-Xkey') ?? ''
+  const key = isSealed(data) ? xkeys.find((one) => tryOpen(one, data, serverXkey)) : undefined
   if (isSealed(data) && !key) {
     throw new CliError('it is encrypted for another key: give its seed with --xkey')
   }
 
   const unseal = (bytes: Uint8Array) =>
-    Buffer.from((key && tryOpen(key, bytes, server)) ?? bytes).toString()
+    Buffer.from((key && tryOpen(key, bytes, serverXkey)) ?? bytes).toString()
   const {claims} = readJwt<CalloutRequest>(unseal(data), 'the request', 'authorization_request')
   if (claims.iss !== claims.nats.server_id?.id) throw new CliError('it is not signed by its server')
 
@@ -64,7 +66,7 @@ export function openRequest({data, headers}: Msg, xkeys: KeyPair[]): OpenedReque
     expires: exp,
     // Both are rounded down, so they can be equal if the server waits less than a second.
     lifetime: exp === iat ? 1 : exp - iat,
-    seal: (response) => key?.seal(Buffer.from(response), server) ?? Buffer.from(response),
+    seal: (response) => key?.seal(Buffer.from(response), serverXkey) ?? Buffer.from(response),
     unseal,
   }
 }

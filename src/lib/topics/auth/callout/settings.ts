@@ -82,22 +82,22 @@ function readXkey(given: string, keys: KeyPair[]): string | undefined {
 /** The usual mistakes in the callout of an account. */
 export function checkCallout(account: Account, accounts: Account[]): Problem[] {
   const {authorization = {}} = account.claims.nats
-  const {auth_users: services = [], allowed_accounts: allowed = [], xkey} = authorization
+  const {auth_users: serviceUserKeys = [], allowed_accounts: allowed = [], xkey} = authorization
   const problems: Problem[] = []
   const warn = (evidence: string) => problems.push({severity: 'warning', evidence})
   const fail = (evidence: string) => problems.push({severity: 'critical', evidence})
-  if (services.length === 0) {
+  if (serviceUserKeys.length === 0) {
     if (allowed.length > 0) fail('it has allowed accounts, but no user for the service')
     return problems
   }
 
   const users = listUsers(account, ignoreBroken)
-  for (const key of services) {
+  for (const key of serviceUserKeys) {
     const user = users.find(({claims}) => claims.sub === key)
     if (!user) warn(`the user of the service is not in the store: ${key}`)
     else if (!mayReceive(user)) fail(`user ${user.name} may not subscribe to ${CALLOUT_SUBJECT}`)
   }
-  if (users.every(({claims}) => services.includes(claims.sub))) {
+  if (users.every(({claims}) => serviceUserKeys.includes(claims.sub))) {
     warn('all its users bypass the callout: clients need the credentials of another, a sentinel')
   }
 
@@ -113,6 +113,7 @@ export function checkCallout(account: Account, accounts: Account[]): Problem[] {
 
 function mayReceive(user: User): boolean {
   const {allow = [], deny = []} = applyToUser(user).effective.sub ?? {}
+  // A rule can have a queue group after its subject.
   const matches = (rule: string) => covers(rule.split(' ')[0]!, CALLOUT_SUBJECT)
   return (allow.length === 0 || allow.some(matches)) && !deny.some(matches)
 }

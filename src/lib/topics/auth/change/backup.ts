@@ -34,7 +34,7 @@ function findCalloutKey({claims}: Account): {key: string} | undefined {
 /** In bytes; enough for several hundred thousand users. */
 export const MAX_BACKUP_SIZE = 256 * 2 ** 20
 
-/** Whether a file contains an encrypted backup. */
+/** Whether a file contains an encrypted backup. Its prefix `xkv1` begins with `eGt2` in base64. */
 export const isEncrypted = (bytes: Uint8Array, file: string): boolean =>
   decodeText(bytes, file).trimStart().startsWith('eGt2')
 
@@ -58,13 +58,13 @@ export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): Whol
   const keys: KeyPair[] = []
 
   /** Checks an operator, account or user, and collects its keys. */
-  const check = (entity: unknown, type: Type): {name: string; jwt: string; entity: Json} => {
+  const readEntity = (entity: unknown, type: Type): {name: string; jwt: string; entity: Json} => {
     if (!isObject(entity) || typeof entity.name !== 'string' || typeof entity.token !== 'string') {
       throw new CliError(`${file} is not a backup of an operator`)
     }
 
     const {name, token, key, signingKeys, calloutKey} = entity
-    for (const seed of [key, calloutKey, ...list(signingKeys)]) {
+    for (const seed of [key, calloutKey, ...asList(signingKeys)]) {
       if (isObject(seed)) {
         keys.push(extractKey(String(seed.key), `${file}: the key of ${type} ${name}`))
       }
@@ -73,12 +73,12 @@ export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): Whol
     return {name, jwt: readJwt(token, `${file}: ${type} ${name}`, type).jwt, entity}
   }
 
-  const {name, jwt, entity: operator} = check(parseJsonDocument(file, text), 'operator')
-  const accounts = list(operator.accounts).map((stored) => {
-    const {name, jwt, entity: account} = check(stored, 'account')
-    return {name, jwt, users: list(account.users).map((user) => check(user, 'user'))}
+  const {name, jwt, entity: operator} = readEntity(parseJsonDocument(file, text), 'operator')
+  const accounts = asList(operator.accounts).map((stored) => {
+    const {name, jwt, entity: account} = readEntity(stored, 'account')
+    return {name, jwt, users: asList(account.users).map((user) => readEntity(user, 'user'))}
   })
   return {name, jwt, accounts, keys}
 }
 
-const list = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])
+const asList = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])

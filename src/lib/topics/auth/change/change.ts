@@ -48,6 +48,7 @@ export async function withStoreLock<T>(operator: string, work: () => T): Promise
   try {
     return await withLock(join(nscFolder(), 'store.lock'), work)
   } catch (cause) {
+    // Errors of the file system have a `code`, such as EACCES.
     if (!('code' in (cause as Error))) throw cause
     throw new CliError(`cannot change the store: ${(cause as Error).message}`, {
       cause,
@@ -121,8 +122,9 @@ export async function addOperator(
       }
     }
 
-    const about = {managed: false, name, kind: 'operator', version: '1'}
-    writePrivateFile(join(operatorFolder(name), '.nsc'), JSON.stringify(about))
+    // The tool nsc describes an operator's folder with this file.
+    const nscInfo = {managed: false, name, kind: 'operator', version: '1'}
+    writePrivateFile(join(operatorFolder(name), '.nsc'), JSON.stringify(nscInfo))
     writePrivateFile(file, jwt)
     warnAboutNewOperator(name, reporter)
     return {name, file, ...readJwt<OperatorClaims>(jwt, file, 'operator')}
@@ -200,7 +202,7 @@ export async function changeOperator(
 /**
  * Creates an account.
  *
- * @param signer public key of the operator to sign with (default: the first with a stored seed)
+ * @param signer one of the operator's public keys (default: the first with a stored seed)
  */
 export async function createAccount(
   operator: Operator,
@@ -226,7 +228,7 @@ export async function createAccount(
       `operator ${operator.name}`,
     )
     const nats = {type: 'account' as const, ...claims.nats}
-    const keys = [key, ...addRequiredKey(operator, nats)]
+    const keys = [key, ...addSigningKeyIfRequired(operator, nats)]
     const jwt = signJwt({...claims, name, iss: '', sub: key.getPublicKey(), nats}, signing)
     for (const one of keys) saveKey(one)
     writePrivateFile(file, jwt)
@@ -255,7 +257,7 @@ export async function changeAccount(
       saved,
       (claims) => {
         change(claims)
-        keys.push(...addRequiredKey(operator, claims.nats))
+        keys.push(...addSigningKeyIfRequired(operator, claims.nats))
         checkImportExportLimits(claims.nats, saved)
         const getsJetStream =
           hasJetStream(claims.nats.limits) && !hasJetStream(saved.claims.nats.limits)
@@ -312,7 +314,7 @@ function findAccountSigner({claims: {iss}, operator}: Account): KeyPair {
  *
  * @returns the new keys to save
  */
-function addRequiredKey({claims}: Operator, nats: AccountClaims): KeyPair[] {
+function addSigningKeyIfRequired({claims}: Operator, nats: AccountClaims): KeyPair[] {
   if (!claims.nats.strict_signing_key_usage || nats.signing_keys?.length) return []
   const key = newKey('account')
   nats.signing_keys = [key.getPublicKey()]

@@ -70,11 +70,11 @@ export function withExport(exports: Export[] = [], added: Export): Export[] {
   )
 }
 
-/** The subject of an export or import in its own account. */
+/** The subject of an export or import in its own account. Only imports have `account`. */
 export const localSubject = (item: Import | Export): string =>
   'account' in item ? item.local_subject || item.subject : item.subject
 
-/** An export or import, by the field of the account that lists it. */
+/** "Shared" means an export or an import. The keys are the fields of an account that list them. */
 type Shared = {exports: Export; imports: Import}
 
 export const sharedArgs = {
@@ -94,7 +94,10 @@ export const findShared = <K extends keyof Shared>(
     label: (item) => `${item.name} (${localSubject(item)})`,
   })
 
-/** Like `findShared`. For a part of an export with wildcards, it returns only that part. */
+/**
+ * Like `findShared`, but also finds the export `orders.>` for `orders.new`. It then returns a copy
+ * with `wanted` as its subject.
+ */
 export function findExported(nats: {exports?: Export[]}, wanted: string): Export {
   const {exports = []} = nats
   const isNamed = exports.some(({name, subject}) => wanted === name || wanted === subject)

@@ -26,7 +26,7 @@ export type PlannedImport = {
   operator: string
   file: string
   jwt: string
-  /** From the stored version; empty if there is none. */
+  /** How it differs from the stored version; empty if none is stored. */
   differences: string[]
   /** Warnings about what it allows beyond the stored version. */
   gains: string[]
@@ -36,7 +36,7 @@ export type PlannedImport = {
 type Imported = {jwt: string; claims: Claims<object>}
 
 export function planAccountImport(operator: Operator, imported: Imported): PlannedImport {
-  const {name, differences, stored} = compare(listAccounts(operator), imported, 'account')
+  const {name, differences, stored} = matchWithStore(listAccounts(operator), imported, 'account')
   const isTrusted = listAccountSigners(operator).includes(imported.claims.iss)
   const warning = `operator ${operator.name} has not signed account ${name}, so servers reject it; check it, and sign it with: ${shellLine`nats auth account edit ${name}`}`
   return {
@@ -61,7 +61,7 @@ export function planUserImport(operator: Operator, imported: Imported): PlannedI
     throw new NotFoundError(`this user's account was not found in operator ${operator.name}`, hint)
   }
 
-  const {name, differences, stored} = compare(listUsers(account), imported, 'user')
+  const {name, differences, stored} = matchWithStore(listUsers(account), imported, 'user')
   const title = `user ${name} of account ${account.name}`
   const gains = stored
     ? describeGains(compareAccess({before: stored, after: {...stored, ...imported}}))
@@ -76,8 +76,12 @@ export function planUserImport(operator: Operator, imported: Imported): PlannedI
   }
 }
 
-/** @throws CliError (8) if another one has the name */
-function compare<T extends Entity<unknown>>(
+/**
+ * Finds the stored version by its public key. If there is none, the name comes from the JWT.
+ *
+ * @throws CliError if that name is invalid or taken
+ */
+function matchWithStore<T extends Entity<unknown>>(
   stored: T[],
   {claims}: Imported,
   type: 'account' | 'user',

@@ -39,6 +39,10 @@ export const warnAboutBearer = ({name}: Account, reporter: Reporter): void =>
     `servers reject bearer users until account ${name} allows them: ${shellLine`nats auth account edit ${name} --bearer`}`,
   )
 
+/**
+ * @param known the account as it was read before the lock; it is read again
+ * @param signer the public key to sign with (default: a key of the account without a role)
+ */
 export async function createUser(
   reporter: Reporter,
   known: Account,
@@ -56,7 +60,7 @@ export async function createUser(
       throw new CliError(`account ${account.name} no longer has the signing key ${signer}`)
     }
 
-    const signing =
+    const signingPair =
       signer === undefined
         ? findPlainSigner(account)
         : signerAmong([signer], `account ${account.name}`)
@@ -64,7 +68,7 @@ export async function createUser(
     const jwt = signUser(
       {name, iss: '', sub: key.getPublicKey(), nats: {type: 'user', ...nats}},
       account,
-      signing,
+      signingPair,
     )
     saveKey(key)
     writePrivateFile(file, jwt)
@@ -107,7 +111,7 @@ export async function changeUser(
     const changed = changeAndSign(
       saved,
       (claims) => change(claims.nats),
-      (claims) => signUser(claims, account, userSigner(saved)),
+      (claims) => signUser(claims, account, findUserSigner(saved)),
       {isAccepted: listUserSigners(account).includes(saved.claims.iss) && !isRevoked(saved)},
     )
 
@@ -131,7 +135,7 @@ export async function changeUser(
  * Finds the key to sign a user with. If the user's role was removed, any other key would change its
  * permissions.
  */
-function userSigner(user: User): KeyPair {
+function findUserSigner(user: User): KeyPair {
   const {name, claims, account} = user
   const role = findUserRole(user)
   if (!role && isScoped(claims) && !listPlainKeys(account).includes(claims.iss)) {
@@ -147,7 +151,7 @@ function userSigner(user: User): KeyPair {
 
 /** Creates a JWT with another expiry for a user, without storing it. */
 export const userJwtUntil = (user: User, exp: number) =>
-  signUser({...user.claims, exp}, user.account, userSigner(user))
+  signUser({...user.claims, exp}, user.account, findUserSigner(user))
 
 /** Removes a user. Its key is kept, to identify the user later. */
 export const removeUser = (user: Pick<User, 'name' | 'file' | 'account'>): Promise<void> =>

@@ -9,6 +9,7 @@ import type {Integer} from '#core/base/integers.ts'
 export type Seconds = Integer
 
 export type Claims<T = unknown> = {
+  /** The ID of the JWT. `iat` is its time of issue; it is valid from `nbf` until `exp`. */
   jti?: string
   iat?: Seconds
   exp?: Seconds
@@ -20,6 +21,7 @@ export type Claims<T = unknown> = {
   /** Public key of the operator, account or user. */
   sub: string
   name?: string
+  /** `issuer_account` is the account whose signing key is in `iss`. */
   nats: T & {type: Type; version?: number; tags?: string[]; issuer_account?: string}
 }
 
@@ -98,9 +100,11 @@ export type Export = {
   name?: string
   subject: string
   type: ClaimsKind
+  /** Whether importers need an activation token. */
   token_req?: boolean
   revocations?: Revocations
   response_type?: string
+  /** Which token of the subject, counted from 1, must be the importer's public key. */
   account_token_position?: number
   advertise?: boolean
   description?: string
@@ -109,13 +113,15 @@ export type Export = {
 
 export type Import = {
   name?: string
-  /** The subject in the exporting account. */
+  /** The subject in the exporting account, whose public key is `account`. */
   subject: string
   account: string
+  /** The activation token. */
   token?: string
   /** The subject in the importing account, if different. */
   local_subject?: string
   type: ClaimsKind
+  /** Whether the service gets connection details, for latency measurements. */
   share?: boolean
   allow_trace?: boolean
 }

@@ -5,6 +5,7 @@ import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
 import type {Claims, Import, Type} from './claims.ts'
 import {kindOfKey} from './nkeys.ts'
 
+/** A JWT begins with `eyJ`, which is `{"` in base64. Incomplete ones match too. */
 const JWT = /\beyJ[\w-]*(?:\.[\w-]*)*/
 /** Length of the longest account JWT that servers accept. */
 const MAX_LENGTH = 2 ** 20
@@ -93,9 +94,10 @@ const decodePart = (part: string) => tryJson(Buffer.from(part, 'base64url').toSt
 export const readOriginalClaims = (jwt: string) => decodePart(jwt.split('.')[1] ?? '') as Claims
 
 /**
- * Signs claims. Limits above 2^53 stay exact, unlike with the NATS library.
+ * Signs claims, and replaces their `jti`, `iat` and `iss`. Limits above 2^53 stay exact, unlike
+ * with the NATS library.
  *
- * @param earliest the earliest time of issue in seconds, for a JWT that replaces a revoked one
+ * @param earliest `iat` is now or this time (seconds since 1970), whichever is later
  */
 export function signJwt<T>({jti: _, ...claims}: Claims<T>, signer: KeyPair, earliest = 0): string {
   const signed = {
@@ -135,11 +137,11 @@ function currentClaims(claims: Json): Claims {
 
 function fromVersion1({type, tags, issuer_account, ...claims}: Json): Json {
   const {max: _, type: kind, src, ...nats} = claims.nats as Json
-  const general = {...(tags ? {tags} : {}), ...(issuer_account ? {issuer_account} : {})}
+  const movedIntoNats = {...(tags ? {tags} : {}), ...(issuer_account ? {issuer_account} : {})}
   const addresses = typeof src === 'string' ? {src: src.split(',').filter(Boolean)} : {}
   const user = type === 'user' ? {subs: -1, data: -1, payload: -1} : {}
   const activation = type === 'activation' ? {kind} : {}
-  return {...claims, nats: {...user, ...activation, ...addresses, ...nats, ...general, type}}
+  return {...claims, nats: {...user, ...activation, ...addresses, ...nats, ...movedIntoNats, type}}
 }
 
 type OldImport = Import & {to?: string}

@@ -3,6 +3,9 @@ import {fromPublic, fromSeed, type KeyPair, Prefix} from '@nats-io/nkeys'
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 
+// An nkey is a key pair written in base32. Its seed is the secret from which the pair is derived.
+// Curve keys (X25519) encrypt; the other types (Ed25519) sign.
+
 /** The types of keys, as they are named on the command line. */
 export const KEY_KINDS = {
   user: Prefix.User,
@@ -15,7 +18,7 @@ export const KEY_KINDS = {
 } as const
 export type KeyKind = keyof typeof KEY_KINDS
 
-const LETTERS: Record<string, KeyKind> = {
+const KIND_BY_FIRST_LETTER: Record<string, KeyKind> = {
   U: 'user',
   A: 'account',
   N: 'server',
@@ -28,7 +31,7 @@ const LETTERS: Record<string, KeyKind> = {
 export function kindOfKey(key: string): KeyKind | undefined {
   try {
     fromPublic(key)
-    return LETTERS[key.charAt(0)]
+    return KIND_BY_FIRST_LETTER[key.charAt(0)]
   } catch {
     return undefined
   }
@@ -147,6 +150,7 @@ export async function vanityKey(
   for (;;) {
     for (let i = 0; i < KEYS_PER_TURN; i++) {
       const {publicKey, privateKey} = generate()
+      // In DER, the 32 bytes of either key come last. Four bytes are enough for the letters.
       const start = base32(
         Buffer.from([KEY_KINDS[kind], ...publicKey.subarray(-SEED_BYTES).subarray(0, 4)]),
       )

@@ -63,7 +63,10 @@ export async function serverNames(servers: Servers): Promise<string[]> {
   ].sort()
 }
 
-/** Sends an account to the servers. A server that does not respond gets a failed update. */
+/**
+ * Sends an account to the servers. A server that does not respond gets a failed update. So does one
+ * that only caches accounts and skipped this one, unless another server has accepted it.
+ */
 export async function push(audience: Audience, jwt: string, publicKey: string): Promise<Update[]> {
   const responses = await requestFromServers(
     audience,
@@ -110,10 +113,14 @@ function readUpdate(text: string): Update {
 /** @throws CliError unless all servers have removed the account */
 export async function removeFromServers(audience: Audience, {claims, operator}: Account) {
   const signer = signerAmong(listAccountSigners(operator), `operator ${operator.name}`)
+  // `signJwt` fills in `iss`.
   const request = {iss: '', sub: signer.getPublicKey(), nats: {accounts: [claims.sub]}}
   // Servers 2.15.4 and later refuse a deletion that is older than their version of the account.
-  const issued = Math.max(await findLatestIssue(audience, claims.sub), Number(claims.iat ?? 0))
-  const jwt = signJwt(request as unknown as Claims, signer, issued)
+  const earliestIssue = Math.max(
+    await findLatestIssue(audience, claims.sub),
+    Number(claims.iat ?? 0),
+  )
+  const jwt = signJwt(request as unknown as Claims, signer, earliestIssue)
   const responses = await requestFromServers(audience, '$SYS.REQ.CLAIMS.DELETE', jwt)
   if (!responses) throw notStored()
 
@@ -124,12 +131,13 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
   })
   if (failures.length === 0) return
 
-  const needed = failures.some((failure) => failure.includes('re-issued'))
+  // Servers refuse a deletion that is dated too early with "it must be re-issued".
+  const advice = failures.some((failure) => failure.includes('re-issued'))
     ? 'the servers have a newer version; reading its time needs the permission for $SYS.REQ.ACCOUNT.*.CLAIMS.LOOKUP'
     : 'the resolver needs allow_delete: true'
   throw new CliError(`the account was not removed on ${failures.join('; ')}`, {
     exitCode: failures.length < audience.names.length ? ExitCode.Partial : ExitCode.Failed,
-    hint: `the store is unchanged; ${needed}`,
+    hint: `the store is unchanged; ${advice}`,
   })
 }
 
