@@ -21,6 +21,7 @@ export type ErrorCode = {
   help: string
 }
 
+/** A blank entry, which supplies the values of missing fields. */
 export const NO_ERROR: ErrorCode = {
   constant: '',
   code: 0,
@@ -56,23 +57,24 @@ export function parseErrorCodes(name: string, text: string): ErrorCode[] {
   return fitToModel(document, [NO_ERROR])
 }
 
+/** Returns a list of faults for each entry, in the same order. A valid entry has an empty list. */
 export function entryFaults(entries: ErrorCode[]): string[][] {
   const uses = new Map<string | number, number>()
   for (const {constant, error_code: number} of entries) {
     for (const value of [constant, number]) uses.set(value, (uses.get(value) ?? 0) + 1)
   }
 
-  const isTaken = (value: string | number) => uses.get(value)! > 1
+  const isDuplicate = (value: string | number) => uses.get(value)! > 1
   return entries.map(({constant, code, error_code: number, description}) => {
     const faults: [boolean, string][] = [
       [!(number >= 10_000 && number <= 65_535), 'error_code must be a number from 10000 to 65535'],
-      [isTaken(number), `error_code ${number} is taken`],
+      [isDuplicate(number), `error_code ${number} is taken`],
       [!(code >= 300 && code <= 599), 'code must be an HTTP status from 300 to 599'],
       [
         !/^[A-Z]\w*$/.test(constant),
         'constant must be a Go identifier that begins with a capital letter',
       ],
-      [constant !== '' && isTaken(constant), `constant ${constant} is taken`],
+      [constant !== '' && isDuplicate(constant), `constant ${constant} is taken`],
       [description === '', 'description is required'],
     ]
     return faults.flatMap(([isWrong, fault]) => (isWrong ? [fault] : []))

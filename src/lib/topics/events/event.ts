@@ -27,7 +27,8 @@ export const KINDS: ReadonlyMap<string, Describe> = new Map(
   Object.entries({...JETSTREAM_KINDS, ...SERVER_KINDS}),
 )
 
-const HEAD = {type: '', id: '', timestamp: '', time: ''}
+/** The fields that identify and date an event. `time` is used if there is no `timestamp`. */
+const COMMON_FIELDS = {type: '', id: '', timestamp: '', time: ''}
 
 export type Event = {
   subject: string
@@ -36,7 +37,9 @@ export type Event = {
   value: unknown
   type: string
   id: string
+  /** As it is written in the event, or '' if it has none. */
   timestamp: string
+  /** The time that the event states, or else the time of its message. */
   time: Date
   /** Undefined for an unknown event. */
   readonly description: EventDescription | undefined
@@ -49,11 +52,11 @@ export type Event = {
  */
 export function readEvent(subject: string, text: string, received: number): Event {
   const value = tryJson(text)
-  const {type, id, timestamp, time} = fitToModel(value, HEAD)
-  const end =
+  const {type, id, timestamp, time} = fitToModel(value, COMMON_FIELDS)
+  const knownSuffix =
     subject.startsWith('$SYS.SERVER.') &&
-    Object.keys(BY_SUBJECT).find((end) => subject.endsWith(end))
-  const kind = end ? BY_SUBJECT[end] : KINDS.get(type)
+    Object.keys(BY_SUBJECT).find((suffix) => subject.endsWith(suffix))
+  const kind = knownSuffix ? BY_SUBJECT[knownSuffix] : KINDS.get(type)
   const describe = isObject(value) ? kind : undefined
 
   return {
@@ -84,8 +87,10 @@ function isWanted(event: Event, {account, about, severity, filter}: Selection): 
     if (accounts.length > 0 && !accounts.includes(account)) return false
   }
 
-  const own = severity && event.description?.severity
-  return !own || EVENT_SEVERITIES.indexOf(own) >= EVENT_SEVERITIES.indexOf(severity)
+  const eventSeverity = severity && event.description?.severity
+  return (
+    !eventSeverity || EVENT_SEVERITIES.indexOf(eventSeverity) >= EVENT_SEVERITIES.indexOf(severity)
+  )
 }
 
 /**
@@ -102,8 +107,11 @@ function accountsIn({value}: Event): string[] {
     responder: CLIENT,
   }
 
-  const {account, client, requestor, responder, ...own} = fitToModel(value, model)
-  const all = [own, client, requestor, responder].flatMap((one) => [one.acc, getAccountName(one)])
+  const {account, client, requestor, responder, ...topLevel} = fitToModel(value, model)
+  const all = [topLevel, client, requestor, responder].flatMap((one) => [
+    one.acc,
+    getAccountName(one),
+  ])
   return [account, ...all].filter(Boolean)
 }
 
@@ -126,7 +134,7 @@ export type EventWriter = Recipient & Receiver & {end(): Promise<void>}
 /** Creates a recipient that writes events from a subscription or a stream. */
 export async function eventWriter(
   output: OutputStream,
-  view: Selection & Form,
+  view: Selection & Format,
 ): Promise<EventWriter> {
   const isColored = hasColor(1)
   const render = chooseRenderer(view, isColored ? await styles() : undefined)
@@ -152,10 +160,13 @@ export async function eventWriter(
 }
 
 /** The format of events; the default is a block of lines. */
-type Form = {json?: boolean; cloudevent?: boolean; short?: boolean}
+type Format = {json?: boolean; cloudevent?: boolean; short?: boolean}
 
 /** @param styles undefined without colours */
-function chooseRenderer({json, cloudevent, short}: Form, styles?: Styles): (event: Event) => Text {
+function chooseRenderer(
+  {json, cloudevent, short}: Format,
+  styles?: Styles,
+): (event: Event) => Text {
   if (cloudevent) return (event) => toJson(toCloudEvent(event), json ? undefined : 2)
   if (json) return renderJson
   const emphasize = (text: string, severity: EventSeverity): Text => {
@@ -165,7 +176,10 @@ function chooseRenderer({json, cloudevent, short}: Form, styles?: Styles): (even
   return (event) => (short ? renderLine : renderBlock)(event, emphasize)
 }
 
-/** Prints an event unchanged, in one line. Events without a type include their subject. */
+/**
+ * Returns an event as one line of JSON. A known event without a type, such as the shutdown of a
+ * server, is wrapped together with its subject.
+ */
 function renderJson({value, text, type, subject, description}: Event): string {
   if (value === undefined) return toJson(text)
   if (description && !type) return toJson({subject, server: value})

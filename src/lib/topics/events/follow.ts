@@ -12,6 +12,7 @@ import type {EventWriter} from './event.ts'
 /**
  * Writes events until interrupted, and warns about forbidden subjects.
  *
+ * @param hasMinimalRequests whether --minimal-requests is set
  * @throws PermissionViolationError if all are forbidden
  */
 export async function listen(
@@ -21,29 +22,31 @@ export async function listen(
   interrupt: AbortSignal,
   {reporter, hasMinimalRequests}: {reporter: Reporter; hasMinimalRequests: boolean},
 ): Promise<void> {
-  let refused = 0
+  let refusedCount = 0
   const subjects = sources.map(([, subject]) => subject)
   const hooks = {
     ready() {
       for (const [what, subject] of sources) reporter.notice(`Listening for ${what} on ${subject}`)
       if (!hasMinimalRequests && subjects.every((subject) => subject.startsWith('$SYS.'))) {
-        void warnOutsiders(nc, reporter)
+        void warnIfNotSystemAccount(nc, reporter)
       }
     },
     reporter,
+    /** Returns whether to continue, which needs a subscription that was not refused. */
     refused(error: unknown) {
-      if (++refused === sources.length) return false
+      if (++refusedCount === sources.length) return false
       reporter.inform(`${describeError(error).message}: these events are missing`)
       return true
     },
     missed: (milliseconds: number) =>
       reporter.inform(`Events from the last ${duration(milliseconds)} are missing`),
   }
+  // A count of 0 sets no limit on the number of messages.
   await new Reception({subjects, ignore: [], count: 0}, writer, hooks).run(nc, interrupt)
 }
 
 /** Only the system account receives server events, unless another one imports them. */
-async function warnOutsiders(nc: NatsConnection, reporter: Reporter): Promise<void> {
+async function warnIfNotSystemAccount(nc: NatsConnection, reporter: Reporter): Promise<void> {
   await nc.request('$SYS.REQ.SERVER.PING').catch((error) => {
     if (error.cause?.name === 'NoResponders') {
       reporter.inform(
@@ -53,7 +56,7 @@ async function warnOutsiders(nc: NatsConnection, reporter: Reporter): Promise<vo
   })
 }
 
-type Stored = {
+type StoredEventOptions = {
   stream: string
   /** Start with events of this many milliseconds ago (default: the first one). */
   since?: number
@@ -68,7 +71,7 @@ type Stored = {
  */
 export async function readStoredEvents(
   api: JetStreamApi,
-  {stream, since, ends}: Stored,
+  {stream, since, ends}: StoredEventOptions,
   writer: EventWriter,
   interrupt: AbortSignal,
   reporter: Reporter,
@@ -112,6 +115,7 @@ export function selectSources(flags: SourceFlags, prefix = '$JS.EVENT'): Source[
   if (flags.all || flags['js-metric']) chosen.push(['Metrics', `${prefix}.METRIC.>`])
   if (flags.all || (flags['srv-advisory'] ?? true)) chosen.push(...SERVER_EVENTS)
   for (const subject of flags.subjects ?? []) chosen.push(['events', subject])
+  // Of subjects that cover each other, such as duplicates, the first one is kept.
   const isCovered = ([, subject]: Source, i: number) =>
     chosen.some(
       ([, other], j) => i !== j && covers(other, subject) && (j < i || !covers(subject, other)),

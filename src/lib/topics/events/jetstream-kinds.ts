@@ -29,7 +29,7 @@ const PEER = {
   lag: 0 as Integer,
 }
 
-/** The fields of all JetStream events that are shown. */
+/** The shown fields of all JetStream events, each with the value to use if it is missing. */
 const EVENT = {
   stream: '',
   consumer: '',
@@ -64,12 +64,13 @@ const EVENT = {
 type Event = typeof EVENT
 
 /**
- * The part of a description that differs from other events: `more` follows the name in the line.
+ * Overrides parts of the description that `aboutAsset` builds; `facts` are added to the common
+ * ones. In the one-line form, `more` follows the name: `ORDERS > C1` + ` until …`.
  */
 type Details = Partial<EventDescription> & {more?: string}
 
-/** Creates the description of events about a stream, a consumer or a cluster. */
-const about =
+/** Creates the function that describes events about an asset: a stream, consumer or cluster. */
+const aboutAsset =
   (
     severity: EventSeverity,
     label: string,
@@ -94,7 +95,7 @@ const about =
     }
   }
 
-/** Creates the description of events about a server. */
+/** Creates the function that describes events about a server. `more` follows its name. */
 const aboutServer =
   (
     severity: EventSeverity,
@@ -117,12 +118,14 @@ const aboutServer =
 
 const ACTIONS: {[action: string]: string} = {create: 'Create', modify: 'Update', delete: 'Delete'}
 
+/** Supplies the label and the title, which depend on the action: `Stream Create`. */
 function actionOn(what: string, {action}: Event): Details {
   const label = `${what} ${ACTIONS[action] ?? action}`
   return {label, title: `${label} Action`}
 }
 
-function backup({start, end, bytes: sent, state, client}: Event): Details {
+/** The size and duration of a backup or a restore, as far as the event has them. */
+function transferDetails({start, end, bytes: sent, state, client}: Event): Details {
   const stored = state.messages
     ? `${counted(state.messages, 'message')}, ${bytes(state.bytes)}`
     : ''
@@ -137,7 +140,7 @@ function backup({start, end, bytes: sent, state, client}: Event): Details {
   }
 }
 
-const delivery = ({stream_seq, deliveries, reason}: Event): Details => ({
+const deliveryDetails = ({stream_seq, deliveries, reason}: Event): Details => ({
   more: `: message ${stream_seq}, delivered ${counted(deliveries, 'time')}${reason && `: ${reason}`}`,
   facts: {
     'Stream Sequence': formatNumber(stream_seq),
@@ -146,22 +149,22 @@ const delivery = ({stream_seq, deliveries, reason}: Event): Details => ({
   },
 })
 
-const pinning = ({group, pinned_id, reason}: Event): Details => ({
+const pinDetails = ({group, pinned_id, reason}: Event): Details => ({
   more: ` group ${group}: ${pinned_id || reason}`,
   facts: {'Priority Group': group, 'Pinned ID': pinned_id, Reason: reason},
 })
 
-const offlineIn = ({replicas}: Event): string => {
+const describeOffline = ({replicas}: Event): string => {
   const names = replicas.filter(({offline}) => offline).map(({name}) => name)
   return names.length > 0 ? `offline: ${names.join(', ')}` : ''
 }
 
 const elected = (what: string): Describe =>
-  about('info', `${what} Leader`, `${what} Has a New Leader`, (event) => {
+  aboutAsset('info', `${what} Leader`, `${what} Has a New Leader`, (event) => {
     const {replicas, leader: id} = event
     // The meta group names its leader by the ID of the peer.
     const leader = replicas.find(({peer}) => peer === id)?.name ?? id
-    const offline = offlineIn(event)
+    const offline = describeOffline(event)
 
     return {
       severity: offline ? 'warning' : 'info',
@@ -171,8 +174,8 @@ const elected = (what: string): Describe =>
   })
 
 const quorumLost = (what: string): Describe =>
-  about('critical', `${what} Quorum Lost`, `${what} Lost Its Quorum`, (event) => {
-    const offline = offlineIn(event)
+  aboutAsset('critical', `${what} Quorum Lost`, `${what} Lost Its Quorum`, (event) => {
+    const offline = describeOffline(event)
     return {
       more: offline && `: ${offline}`,
       facts: {Replicas: event.replicas.map(describePeerState)},
@@ -180,7 +183,7 @@ const quorumLost = (what: string): Describe =>
   })
 
 function errorIn(response: string) {
-  // Most responses have none, and some are long.
+  // Most responses have no error, and some are long, so the start is searched before parsing.
   if (!response.slice(0, 200).includes('"error"')) return undefined
   const answer = tryJson(response)
   return isObject(answer) && answer.error
@@ -210,7 +213,7 @@ function apiAudit(value: object): EventDescription {
   }
 }
 
-const acknowledgement = about('info', 'JS Ack', 'Acknowledgement Sample', (event) => {
+const acknowledgement = aboutAsset('info', 'JS Ack', 'Acknowledgement Sample', (event) => {
   const {stream, consumer, stream_seq, consumer_seq, deliveries, ack_time} = event
   const message = `${stream} (${stream_seq}) > ${consumer} (${consumer_seq})`
   return {
@@ -225,15 +228,15 @@ const acknowledgement = about('info', 'JS Ack', 'Acknowledgement Sample', (event
 })
 
 const ADVISORIES: {[name: string]: Describe} = {
-  stream_action: about('info', '', '', (event) => ({
+  stream_action: aboutAsset('info', '', '', (event) => ({
     severity: event.action === 'delete' ? 'warning' : 'info',
     ...actionOn('Stream', event),
   })),
-  snapshot_create: about('info', 'Backup Start', 'Stream Backup Started', backup),
-  snapshot_complete: about('info', 'Backup End', 'Stream Backup Ended', backup),
-  restore_create: about('info', 'Restore Start', 'Stream Restore Started', backup),
-  restore_complete: about('info', 'Restore End', 'Stream Restore Ended', backup),
-  stream_batch_abandoned: about(
+  snapshot_create: aboutAsset('info', 'Backup Start', 'Stream Backup Started', transferDetails),
+  snapshot_complete: aboutAsset('info', 'Backup End', 'Stream Backup Ended', transferDetails),
+  restore_create: aboutAsset('info', 'Restore Start', 'Stream Restore Started', transferDetails),
+  restore_complete: aboutAsset('info', 'Restore End', 'Stream Restore Ended', transferDetails),
+  stream_batch_abandoned: aboutAsset(
     'warning',
     'Batch Abandoned',
     'Batch of Messages Abandoned',
@@ -242,24 +245,39 @@ const ADVISORIES: {[name: string]: Describe} = {
       facts: {Batch: batch, Reason: reason},
     }),
   ),
-  consumer_action: about('info', '', '', (event) => actionOn('Consumer', event)),
-  consumer_pause: about('info', 'Consumer Resume', 'Consumer Resumed', ({paused, pause_until}) => {
-    const until = localTime(pause_until)
-    const facts = {'Paused Until': until}
-    return paused
-      ? {label: 'Consumer Pause', title: 'Consumer Paused', more: ` until ${until}`, facts}
-      : {}
-  }),
-  consumer_group_pinned: about('info', 'Client Pinned', 'Priority Group Has a Client', pinning),
-  consumer_group_unpinned: about(
+  consumer_action: aboutAsset('info', '', '', (event) => actionOn('Consumer', event)),
+  consumer_pause: aboutAsset(
+    'info',
+    'Consumer Resume',
+    'Consumer Resumed',
+    ({paused, pause_until}) => {
+      const until = localTime(pause_until)
+      const facts = {'Paused Until': until}
+      return paused
+        ? {label: 'Consumer Pause', title: 'Consumer Paused', more: ` until ${until}`, facts}
+        : {}
+    },
+  ),
+  consumer_group_pinned: aboutAsset(
+    'info',
+    'Client Pinned',
+    'Priority Group Has a Client',
+    pinDetails,
+  ),
+  consumer_group_unpinned: aboutAsset(
     'info',
     'Client Unpinned',
     'Priority Group Lost Its Client',
-    pinning,
+    pinDetails,
   ),
-  max_deliver: about('warning', 'Max Deliveries', 'Delivery Attempts Exceeded', delivery),
-  nak: about('info', 'Message Nak', 'Message Not Acknowledged', delivery),
-  terminated: about('warning', 'Message Term', 'Message Terminated', delivery),
+  max_deliver: aboutAsset(
+    'warning',
+    'Max Deliveries',
+    'Delivery Attempts Exceeded',
+    deliveryDetails,
+  ),
+  nak: aboutAsset('info', 'Message Nak', 'Message Not Acknowledged', deliveryDetails),
+  terminated: aboutAsset('warning', 'Message Term', 'Message Terminated', deliveryDetails),
   api_audit: apiAudit,
   api_limit_reached: aboutServer(
     'critical',

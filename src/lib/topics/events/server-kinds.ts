@@ -28,10 +28,12 @@ const EVENT = {
   slow_consumers: 0 as Integer,
   kind: '',
   peer: CERTIFICATE,
+  /** The certificate in the peer's chain that is revoked, or whose status is unknown. */
   link: CERTIFICATE,
 }
 
-const described =
+/** Wraps `describe`, so that fields that an event lacks get their values from `model`. */
+const withModel =
   <Event extends object>(model: Event, describe: (event: Event) => EventDescription): Describe =>
   (event) =>
     describe(fitToModel(event as unknown as Event, model))
@@ -40,20 +42,20 @@ const described =
 const NORMAL_REASONS = new Set(['Client Closed', 'Server Shutdown', 'Internal Client'])
 
 /** `user: app cid: 24 in account APP` */
-function nameClient(client: typeof CLIENT): string {
+function describeClient(client: typeof CLIENT): string {
   const {user, id, kind, name} = client
   const leafnode = kind === 'Leafnode' ? `leafnode: ${name} ` : ''
   return `${leafnode}${user && `user: ${user} `}cid: ${id} in account ${getAccountName(client)}`
 }
 
-const traffic = ({msgs, bytes: size}: typeof TRAFFIC) =>
+const formatTraffic = ({msgs, bytes: size}: typeof TRAFFIC) =>
   `${counted(msgs, 'message')} (${bytes(size)})`
 
 const disconnection = (label: string, title: string) =>
-  described(EVENT, ({server, client, reason, sent, received}) => ({
+  withModel(EVENT, ({server, client, reason, sent, received}) => ({
     severity: NORMAL_REASONS.has(reason) ? 'info' : 'warning',
     label,
-    line: `${nameClient(client)}: ${reason}`,
+    line: `${describeClient(client)}: ${reason}`,
     title,
     facts: {Reason: reason, Server: server.name},
     parts: {
@@ -61,14 +63,14 @@ const disconnection = (label: string, title: string) =>
       Stats: {
         RTT: client.rtt ? nanoDuration(client.rtt) : '',
         // `received` and `sent` are named from the client's point of view.
-        'Client Received': traffic(received),
-        'Client Published': traffic(sent),
+        'Client Received': formatTraffic(received),
+        'Client Published': formatTraffic(sent),
       },
     },
   }))
 
 const certificateEvent = (label: string, title: string) =>
-  described(EVENT, ({server, kind, reason, peer, link}) => ({
+  withModel(EVENT, ({server, kind, reason, peer, link}) => ({
     severity: 'warning',
     label,
     line: `${peer.subject} at ${server.name}: ${reason}`,
@@ -82,8 +84,8 @@ const certificateEvent = (label: string, title: string) =>
     parts: {Certificate: {Subject: peer.subject, Issuer: peer.issuer}},
   }))
 
-const leaving = (label: string, title: string) =>
-  described(SERVER, ({name, id, cluster, ver}) => ({
+const serverLeaving = (label: string, title: string) =>
+  withModel(SERVER, ({name, id, cluster, ver}) => ({
     severity: 'warning',
     label,
     line: `${name}${cluster && ` in cluster ${cluster}`}`,
@@ -93,8 +95,8 @@ const leaving = (label: string, title: string) =>
 
 /** Events without a type, by the end of their subject. */
 export const BY_SUBJECT: {[end: string]: Describe} = {
-  '.SHUTDOWN': leaving('Server Shutdown', 'Server Shutdown'),
-  '.LAMEDUCK': leaving('Lame Duck Mode', 'Server Enters Lame Duck Mode'),
+  '.SHUTDOWN': serverLeaving('Server Shutdown', 'Server Shutdown'),
+  '.LAMEDUCK': serverLeaving('Lame Duck Mode', 'Server Enters Lame Duck Mode'),
   // Newer servers also send a disconnection event.
   '.CLIENT.AUTH.ERR': disconnection('Authentication Error', 'Authentication Error'),
 }
@@ -108,31 +110,31 @@ const LATENCY = {
   system: 0 as Integer,
   total: 0 as Integer,
 }
-const INSTANCE = {
+const SERVICE_INSTANCE = {
   name: '',
   id: '',
   version: '',
   endpoints: [{name: '', subject: '', num_requests: 0 as Integer, num_errors: 0 as Integer}],
 }
 
-/** @param listEndpoints returns a text for each endpoint */
+/** @param formatEndpoint without it, no endpoints are listed */
 const serviceEvent = (
   label: string,
-  listEndpoints?: (endpoint: (typeof INSTANCE.endpoints)[number]) => string,
+  formatEndpoint?: (endpoint: (typeof SERVICE_INSTANCE.endpoints)[number]) => string,
   separator = ', ',
 ) =>
-  described(INSTANCE, ({name, id, version, endpoints}) => {
-    const listed = listEndpoints ? endpoints.map(listEndpoints) : []
+  withModel(SERVICE_INSTANCE, ({name, id, version, endpoints}) => {
+    const listed = formatEndpoint ? endpoints.map(formatEndpoint) : []
     const facts: EventFacts = {Service: name, Version: version, ID: id, Endpoints: listed}
     const line = `${name} ${version} ${id}${listed.length > 0 ? `: ${listed.join(separator)}` : ''}`
     return {severity: 'info', label, line, title: label, facts}
   })
 
 export const SERVER_KINDS: {[type: string]: Describe} = {
-  'io.nats.server.advisory.v1.client_connect': described(EVENT, ({server, client}) => ({
+  'io.nats.server.advisory.v1.client_connect': withModel(EVENT, ({server, client}) => ({
     severity: 'info',
     label: 'Connection',
-    line: nameClient(client),
+    line: describeClient(client),
     title: 'Client Connection',
     facts: {Server: server.name},
     parts: {Client: clientFacts(client)},
@@ -141,7 +143,7 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
     'Disconnection',
     'Client Disconnection',
   ),
-  'io.nats.server.advisory.v1.account_connections': described(EVENT, (event) => {
+  'io.nats.server.advisory.v1.account_connections': withModel(EVENT, (event) => {
     const {server, acc, name, conns, leafnodes, slow_consumers} = event
     return {
       severity: 'info',
@@ -165,7 +167,7 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
     'OCSP Invalid',
     'Certificate Invalid by OCSP',
   ),
-  'io.nats.server.metric.v1.service_latency': described(LATENCY, (event) => {
+  'io.nats.server.metric.v1.service_latency': withModel(LATENCY, (event) => {
     const {status, description, requestor, responder, service, system, total} = event
     const problem = status >= 400 ? `${status} ${description}`.trim() : ''
     const name = responder.name || responder.user

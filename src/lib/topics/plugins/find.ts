@@ -19,45 +19,48 @@ export type Plugin = {
 
 type Found = Omit<Plugin, 'hidden'>
 
-/** The built-in commands and topics, and their aliases. Plugins cannot replace them. */
+/**
+ * The keys of `children` are the built-in commands and topics, and those of `names` are their
+ * aliases. Plugins cannot replace them.
+ */
 type Commands = {children: object; names: object}
 
-const NONE: Commands = {children: {}, names: {}}
+const NO_COMMANDS: Commands = {children: {}, names: {}}
 
 const PREFIX = 'nats-'
-/** A server with its version in the name: `nats-server-2.10`. */
-const SERVER = /^nats-server[-_.]?v?\d+\.\d/
+/** A server with its version in the name, such as `nats-server-2.10`, is not a plugin. */
+const VERSIONED_SERVER = /^nats-server[-_.]?v?\d+\.\d/
 
-const isCommand = (name: string, {children, names}: Commands) =>
+const isBuiltIn = (name: string, {children, names}: Commands) =>
   Object.hasOwn(children, name) || Object.hasOwn(names, name)
 
-const isName = (name: string) => /^[a-z\d][\w.-]*$/i.test(name)
+const isValidName = (name: string) => /^[a-z\d][\w.-]*$/i.test(name)
 
 /** Returns the reason why a plugin cannot have this name, if any. */
-export function pluginNameFault(name: string, commands = NONE): string | undefined {
-  if (!isName(name)) {
+export function pluginNameFault(name: string, commands = NO_COMMANDS): string | undefined {
+  if (!isValidName(name)) {
     return `${quote(name)} is not a valid plugin name: use letters, digits, dots and dashes`
   }
-  return isCommand(name, commands) ? `${quote(name)} is already a built-in command` : undefined
+  return isBuiltIn(name, commands) ? `${quote(name)} is already a built-in command` : undefined
 }
 
 export const registrationFile = (name: string): string =>
   join(configFolder(), 'plugins', `${name}.json`)
 
-/** The plugins that are commands, sorted by name. */
-export const listPlugins = (commands = NONE): Plugin[] =>
+/** The plugins that no built-in command hides, sorted by name. */
+export const listPlugins = (commands = NO_COMMANDS): Plugin[] =>
   allPlugins(commands).filter(({hidden}) => !hidden)
 
 /**
  * All plugins, sorted by name, with those that a newer command hides. Registered ones take
  * precedence over PATH, and earlier folders over later ones.
  */
-export function allPlugins(commands = NONE): Plugin[] {
+export function allPlugins(commands = NO_COMMANDS): Plugin[] {
   const plugins = new Map<string, Plugin>()
-  for (const found of [...registered(), ...searchPath().flatMap(inFolder)]) {
+  for (const found of [...listRegistered(), ...searchPath().flatMap(pluginsInFolder)]) {
     const {name} = found
-    const hidden = isCommand(name, commands)
-    if (plugins.has(name) || !isName(name) || (hidden && !mayHidePlugin(name))) continue
+    const hidden = isBuiltIn(name, commands)
+    if (plugins.has(name) || !isValidName(name) || (hidden && !mayHidePlugin(name))) continue
     plugins.set(name, {...found, hidden})
   }
   return [...plugins.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -71,17 +74,17 @@ const searchPath = () => (process.env.PATH ?? '').split(delimiter).filter(isAbso
  * not executable.
  */
 export function findProgram(command: string): string | undefined {
-  const isCommandIn = (folder: string) =>
+  const isProgramIn = (folder: string) =>
     filesIn(folder).some(
       (file) => [file, typedName(file)].includes(command) && isExecutable(join(folder, file)),
     )
-  if (basename(command) === command && searchPath().some(isCommandIn)) return command
+  if (basename(command) === command && searchPath().some(isProgramIn)) return command
   const path = resolve(command)
   return isExecutable(path) ? path : undefined
 }
 
 /** Help and completion also work without a home folder, and with invalid registrations. */
-function registered(): Found[] {
+function listRegistered(): Found[] {
   try {
     return filesIn(join(configFolder(), 'plugins')).flatMap(readRegistration)
   } catch {
@@ -101,9 +104,9 @@ function readRegistration(file: string): Found[] {
   }
 }
 
-const inFolder = (folder: string): Found[] =>
+const pluginsInFolder = (folder: string): Found[] =>
   filesIn(folder)
-    .filter((file) => file.startsWith(PREFIX) && !SERVER.test(file))
+    .filter((file) => file.startsWith(PREFIX) && !VERSIONED_SERVER.test(file))
     .flatMap((file) => {
       const name = typedName(file)?.slice(PREFIX.length)
       const command = join(folder, file)

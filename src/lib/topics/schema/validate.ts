@@ -15,13 +15,13 @@ const MAX_SIZE_FOR_ALL_FAULTS = 2 ** 20
 
 /** Lists the faults of a message as `/path/to/field: fault`. An unknown type is a fault as well. */
 export function listFaults(message: unknown, type: string): string[] {
-  const known = findType(type)
-  if (!known) return [`unknown schema type ${type}: ${suggestType(type)}`]
+  const knownType = findType(type)
+  if (!knownType) return [`unknown schema type ${type}: ${suggestType(type)}`]
   const json = toJson(message)
-  const validate = getValidator(known, json.length <= MAX_SIZE_FOR_ALL_FAULTS)
+  const validate = getValidator(knownType, json.length <= MAX_SIZE_FOR_ALL_FAULTS)
   // Ajv does not support BigInt.
   if (validate(parsePlainJson(json))) return []
-  return [...new Set(validate.errors!.filter(isPlain).map(describe))]
+  return [...new Set(validate.errors!.filter(isWorthReporting).map(describeFault))]
 }
 
 /** Compiling a schema takes longer than checking many messages. */
@@ -29,8 +29,8 @@ const validators = new Map<string, ValidateFunction>()
 
 function getValidator(type: string, allErrors: boolean): ValidateFunction {
   const key = `${type} ${allErrors}`
-  const known = validators.get(key)
-  if (known) return known
+  const cached = validators.get(key)
+  if (cached) return cached
 
   const ajv = new Ajv({allErrors, verbose: true, strict: false})
   addFormats.default(ajv, ['date-time'])
@@ -42,10 +42,10 @@ function getValidator(type: string, allErrors: boolean): ValidateFunction {
 /**
  * Omits errors about the other branches of a choice: each message may also be null, or an error.
  */
-const isPlain = ({keyword, params}: ErrorObject) =>
+const isWorthReporting = ({keyword, params}: ErrorObject) =>
   keyword !== 'if' && keyword !== 'anyOf' && !(keyword === 'type' && params.type === 'null')
 
-function describe({
+function describeFault({
   keyword,
   instancePath: path,
   params,
@@ -53,7 +53,7 @@ function describe({
   parentSchema,
   data,
 }: ErrorObject): string {
-  const but = `but is ${truncate(JSON.stringify(data), 60)}`
+  const butIs = `but is ${truncate(JSON.stringify(data), 60)}`
   switch (keyword) {
     case 'required':
       return `${path}/${params.missingProperty}: is missing`
@@ -63,13 +63,13 @@ function describe({
       return `${path}/${name}: is not a field of this message${near ? `; did you mean ${near}?` : ''}`
     }
     case 'type':
-      return `${path || '/'}: must be ${[params.type].flat().join(' or ')} ${but}`
+      return `${path || '/'}: must be ${[params.type].flat().join(' or ')} ${butIs}`
     case 'enum':
-      return `${path}: must be one of ${params.allowedValues.join(', ')} ${but}`
+      return `${path}: must be one of ${params.allowedValues.join(', ')} ${butIs}`
     case 'const':
-      return `${path}: must be ${JSON.stringify(params.allowedValue)} ${but}`
+      return `${path}: must be ${JSON.stringify(params.allowedValue)} ${butIs}`
     default:
-      return `${path}: ${message} ${but}`
+      return `${path}: ${message} ${butIs}`
   }
 }
 

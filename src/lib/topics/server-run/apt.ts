@@ -13,6 +13,7 @@ export type Suite = (typeof DEBIAN_SUITES)[number]
  * signature. Apt uses its own folder, so it does not need root or change the machine's state.
  *
  * @param suite the only suite to search (default: all for a version, else the newest)
+ * @param timeout apt's network timeout, in milliseconds
  * @returns the path of the server
  */
 export async function fetchPackage(
@@ -28,15 +29,16 @@ export async function fetchPackage(
 
   const defaultSuites = version ? [...DEBIAN_SUITES] : DEBIAN_SUITES.slice(-1)
   const suites = suite ? [suite] : defaultSuites
-  const config = await configure(
+  const config = await writeAptConfig(
     folder,
     formatStanza({...source, suites, components: ['main']}),
     timeout,
   )
   const apt = (command: string, ...args: string[]) =>
     runTool(command, [`--config-file=${config}`, ...args], folder)
-  await apt('apt-get', 'update', '--error-on=any').catch(unreachable)
+  await apt('apt-get', 'update', '--error-on=any').catch(throwUnreachable)
 
+  // `madison` prints one line for each version: `nats-server | 2.10.27-1 | SOURCE`.
   const listed = await apt('apt-cache', 'madison', 'nats-server')
   const versions = listed.split('\n').flatMap((line) => line.split('|')[1]?.trim() || [])
   const wanted = newestVersion(versions, version)
@@ -46,7 +48,7 @@ export async function fetchPackage(
     )
   }
 
-  await apt('apt-get', 'download', `nats-server=${wanted}`).catch(unreachable)
+  await apt('apt-get', 'download', `nats-server=${wanted}`).catch(throwUnreachable)
   const archive = (await readdir(folder)).find((name) => name.endsWith('.deb'))!
   await runTool('dpkg-deb', ['--extract', join(folder, archive), join(folder, 'package')])
   return join(folder, 'package', 'usr', 'sbin', 'nats-server')
@@ -56,7 +58,7 @@ export async function fetchPackage(
  * Writes a configuration for apt with this source and its own folders, and returns its path. The
  * machine's proxies still apply.
  */
-async function configure(folder: string, stanza: string, timeout: number): Promise<string> {
+async function writeAptConfig(folder: string, stanza: string, timeout: number): Promise<string> {
   const sources = join(folder, 'sources')
   const state = join(folder, 'state')
   const cache = join(folder, 'cache')
@@ -98,7 +100,7 @@ async function configure(folder: string, stanza: string, timeout: number): Promi
   return file
 }
 
-function unreachable(error: Error): never {
+function throwUnreachable(error: Error): never {
   throw new CliError(error.message, {exitCode: ExitCode.Unreachable, cause: error})
 }
 
@@ -121,15 +123,15 @@ const ROLE = /^(oldoldstable|oldstable|stable|testing|unstable)$/
  */
 export async function debianSource(folder = '/etc/apt'): Promise<AptSource | undefined> {
   const hasSuite = ({suites}: AptSource, name: RegExp) => suites.some((suite) => name.test(suite))
-  const hasPath = ({uris}: AptSource) => uris.some((uri) => /\/debian\/?$/.test(uri))
+  const hasDebianPath = ({uris}: AptSource) => uris.some((uri) => /\/debian\/?$/.test(uri))
   const sources = (await readSources(folder)).filter(({components}) => components.includes('main'))
   const byRelease = sources.filter((source) => hasSuite(source, RELEASE))
   const candidates = [...byRelease, ...sources.filter((source) => hasSuite(source, ROLE))]
 
   return (
     candidates.find(({signedBy}) => signedBy?.includes('debian-archive')) ??
-    candidates.find((source) => !source.signedBy && hasPath(source)) ??
-    byRelease.find(hasPath) ??
+    candidates.find((source) => !source.signedBy && hasDebianPath(source)) ??
+    byRelease.find(hasDebianPath) ??
     byRelease[0]
   )
 }
@@ -170,6 +172,7 @@ export function parseStanzas(text: string): AptSource[] {
   const sources: AptSource[] = []
   for (const stanza of lines.join('\n').split(/\n\s*\n/)) {
     const fields = new Map<string, string>()
+    // A line break ends a field unless the next line is indented.
     for (const field of stanza.split(/\n(?![ \t])/)) {
       const colon = field.indexOf(':')
       if (colon > 0) {
@@ -204,6 +207,7 @@ export function formatStanza({uris, suites, components, signedBy}: AptSource): s
   ]
 
   if (signedBy !== undefined) {
+    // An embedded key can begin on the next line.
     fields.push(`Signed-By:${signedBy.startsWith('\n') ? '' : ' '}${signedBy}`)
   }
 

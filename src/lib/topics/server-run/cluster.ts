@@ -80,6 +80,7 @@ const DEFAULT_NAME = 'local'
 export const nameMember = (index: number, base = DEFAULT_NAME): string => `${base}-${index + 1}`
 
 async function memberOptions(size: number, {findPorts, ...options}: ClusterOptions) {
+  // The URLs at which the members listen for each other.
   const routes = (await (findPorts ?? freePorts)(size)).map((port) => `nats://127.0.0.1:${port}`)
   // A client port and an HTTP port for each member. Without `findPorts`, the list is empty, and
   // the port 0 lets the system choose.
@@ -122,18 +123,18 @@ type Routing = {routes?: number; cluster?: {pool_size?: number}}
 
 async function waitUntilFormed(
   servers: ClusterServer[],
-  within: number,
+  timeoutMs: number,
   signal?: AbortSignal,
 ): Promise<void> {
-  const isFormed = async () => (await hasLeader(servers)) && (await isRouted(servers))
-  if (await poll(isFormed, {timeout: within, interval: 50, until: Boolean, signal})) return
+  const isFormed = async () => (await hasLeaderWithAllPeers(servers)) && (await isRouted(servers))
+  if (await poll(isFormed, {timeout: timeoutMs, interval: 50, until: Boolean, signal})) return
 
   throw new ClusterNotFormed(
-    `the ${servers.length} servers did not form a JetStream cluster within ${within / 1000} seconds`,
+    `the ${servers.length} servers did not form a JetStream cluster within ${timeoutMs / 1000} seconds`,
   )
 }
 
-async function hasLeader(servers: ClusterServer[]): Promise<boolean> {
+async function hasLeaderWithAllPeers(servers: ClusterServer[]): Promise<boolean> {
   const states = await fetchPages<JetStreamState>(servers, 'jsz')
   return states.some(({meta_cluster: group}, i) => {
     const present = group?.replicas?.filter(({current, offline}) => current && !offline) ?? []

@@ -3,6 +3,7 @@
 import {readFileSync, statSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 
+/** A whole file, or a part of it in braces. */
 export type Block = {
   /** The last value of each key, with variables resolved. */
   values: Map<string, Value>
@@ -13,16 +14,19 @@ export type Block = {
 /** Numbers and booleans are text, too. Lists and unknown variables have no value. */
 export type Value = string | Block | undefined
 
+/** The process that a configuration is meant for. It may have another working folder or root. */
 export type Origin = {
-  /** The variables of the server. */
+  /** The environment variables of the server. */
   env: NodeJS.ProcessEnv
   /** Where this process finds a path of the server. */
   locate(path: string): string
 }
 
+/** White space, separators, and comments that begin with `#` or `//`. */
 const BETWEEN_ENTRIES = /(?:[\s,;]|(?:#|\/\/)[^\r\n]*)*/y
 const INCLUDE = /include[ \t]+("[^"]*"|'[^']*'|[^\s;}]+)/iy
 const KEY = /("[^"]*"|'[^']*'|[^\s:=]+)\s*[:=]?\s*/y
+/** Text in double or single quotes, in parentheses up to a line with only `)`, or a bare word. */
 const TEXT = /("(?:\\.|[^"\\])*"|'[^']*'|\(.*?\n\)(?=\n|$)|[^ \t\r\n,;\]}]+)/sy
 const ESCAPED: Record<string, string> = {t: '\t', n: '\n', r: '\r'}
 /** Ends files that include each other. */
@@ -78,6 +82,7 @@ class Parser {
     }
   }
 
+  /** `source` is the value in the syntax of the file, with its quotes and unresolved variables. */
   private readValue(scopes: Block[]): {value?: Value; source: string} {
     if (this.take(/{/y)) {
       const value = this.readBlock(scopes)
@@ -103,13 +108,14 @@ class Parser {
     const scope = scopes.find(({values}) => values.has(name))
     if (scope) return scope.values.get(name)
 
-    // The text of an environment variable is read like that in a file.
+    // The text of an environment variable is parsed like a value in a file. The variable itself is
+    // left out, so that one that refers to itself does not recurse forever.
     const {[name]: text, ...others} = this.env
     if (!text) return text
     return new Parser(`value: ${text}`, others, this.include).readBlock([]).values.get('value')
   }
 
-  /** Returns the first group, or else the match. */
+  /** Consumes a match at the current position. Returns its first group, or else all of it. */
   private take(pattern: RegExp): string | undefined {
     pattern.lastIndex = this.at
     const match = pattern.exec(this.text)
@@ -130,6 +136,7 @@ export const renderText = (text: string): string => `"${text.replace(/["\\]/g, '
 
 const unquote = (text: string): string => (/^["']/.test(text) ? text.slice(1, -1) : text)
 
+/** Removes quotes. Unless they are single ones, it resolves escapes such as `\n` and `\xc3\xa4`. */
 function decode(source: string): string {
   if (source.startsWith("'")) return unquote(source)
   return unquote(source).replace(/(?:\\x\w\w)+|\\(.)/gs, (bytes, letter?: string) =>

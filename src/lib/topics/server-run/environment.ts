@@ -14,8 +14,8 @@ const LOGIN = ['user', 'password', 'token', 'creds', 'nkey', 'jwt', 'seed'] as c
 const TLS = ['tlscert', 'tlskey', 'tlsca'] as const
 const PROXIES = ['socks-proxy', 'http-proxy'] as const
 
-type Started = {
-  /** Separated by commas. */
+type StartedServers = {
+  /** The URLs of the servers, separated by commas. */
   url: string
   /** Whether the servers have a configuration file, which can require a login. */
   isConfigured: boolean
@@ -25,21 +25,21 @@ type Started = {
  * The environment of this process without the connection settings that are meant for other servers
  * than these.
  */
-export function isolateEnvironment({url, isConfigured}: Started): NodeJS.ProcessEnv {
-  const unused = [
+export function isolateEnvironment({url, isConfigured}: StartedServers): NodeJS.ProcessEnv {
+  const droppedSettings = [
     ...(isConfigured ? [] : LOGIN),
     ...(url.startsWith('tls:') ? [] : TLS),
     ...PROXIES,
   ]
-  const variables = [
-    ...unused.map((name) => textSettings[name].env),
+  const droppedVariables = [
+    ...droppedSettings.map((name) => textSettings[name].env),
     'NATS_CONTEXT',
     KEPT_CONTEXT_VARIABLE,
     'NATS_SYSTEM_URL',
   ]
 
   const env: NodeJS.ProcessEnv = {...process.env, NATS_URL: url}
-  for (const name of variables) delete env[name]
+  for (const name of droppedVariables) delete env[name]
   return env
 }
 
@@ -49,7 +49,7 @@ export function isolateEnvironment({url, isConfigured}: Started): NodeJS.Process
  * @param password of the user `sys`, if the servers have one
  */
 export async function withExecEnvironment<T>(
-  started: Started & {supervisors: Supervisor[]},
+  started: StartedServers & {supervisors: Supervisor[]},
   password: string | undefined,
   run: (env: NodeJS.ProcessEnv) => Promise<T>,
 ): Promise<T> {

@@ -25,8 +25,8 @@ export async function findServer(
   binary?: string,
   env: Environment = process.env,
 ): Promise<string | undefined> {
-  if (binary !== undefined) return named(binary, '--binary')
-  if (env.NATS_SERVER_BIN) return named(env.NATS_SERVER_BIN, 'NATS_SERVER_BIN')
+  if (binary !== undefined) return requireExecutable(binary, '--binary')
+  if (env.NATS_SERVER_BIN) return requireExecutable(env.NATS_SERVER_BIN, 'NATS_SERVER_BIN')
 
   const folders = [
     ...(env.PATH ?? '').split(delimiter).filter(Boolean),
@@ -59,7 +59,7 @@ export const serverVersion = async (path: string): Promise<string | undefined> =
     })
   })
 
-function named(path: string, source: string): string {
+function requireExecutable(path: string, source: string): string {
   if (isExecutable(path)) return path
   throw new UsageError(
     `${source}: ${path} is not an executable program`,
@@ -67,7 +67,7 @@ function named(path: string, source: string): string {
   )
 }
 
-/** `rc.1` of `2.14.3-RC.1`, or '' for a release. The revision in Debian's `2.10.27-1` is none. */
+/** `rc.1` of `2.14.3-RC.1`, or '' for a release. Debian's `2.10.27-1` counts as a release. */
 const readPrerelease = (version: string): string =>
   /^[v\d.]+[-~]([a-z][a-z\d.]*)/.exec(version.toLowerCase())?.[1] ?? ''
 
@@ -87,6 +87,7 @@ export function matchesVersion(wanted: string, version: string): boolean {
 function comparePrereleases(a: string, b: string): number {
   const left = readPrerelease(a)
   const right = readPrerelease(b)
+  // A release has the empty text, so the shorter text sorts last.
   if (!left || !right) return right.length - left.length
   return left.localeCompare(right, 'en', {numeric: true})
 }

@@ -15,6 +15,7 @@ import {fetchRelease, releasesUrl} from './release.ts'
 type InstallOptions = {
   /** A version (`2.10.27`) or a series (`2.10`); the newest by default. */
   version?: string
+  /** Take the package of this Debian suite, instead of the release or a cached server. */
   suite?: Suite
   /** Maximum time without data, in milliseconds. */
   timeout: number
@@ -53,9 +54,12 @@ export async function installServer(options: InstallOptions): Promise<Installed>
     for (const source of sources(options)) {
       try {
         reporter.notice(`downloading ${source.title}`)
-        const work = join(folder, source.name)
-        await mkdir(work)
-        return {...(await place(await source.fetch(work), folder, version)), source: source.name}
+        const downloadFolder = join(folder, source.name)
+        await mkdir(downloadFolder)
+        return {
+          ...(await moveToCache(await source.fetch(downloadFolder), folder, version)),
+          source: source.name,
+        }
       } catch (error) {
         if (!(error instanceof CliError) || !UNAVAILABLE.has(error.exitCode)) throw error
         failures.push(error)
@@ -104,9 +108,9 @@ function sources(options: InstallOptions) {
 }
 
 /** Tests the server and moves it to the cache, unless the same version exists there. */
-async function place(
+async function moveToCache(
   binary: string,
-  folder: string,
+  tempFolder: string,
   wanted?: string,
 ): Promise<{path: string; version: string}> {
   const version = await serverVersion(binary)
@@ -115,14 +119,14 @@ async function place(
     throw new CliError(`the downloaded nats-server has version ${version}, not ${wanted}`)
   }
 
-  const staged = join(folder, version)
+  const staged = join(tempFolder, version)
   await mkdir(staged)
   renameFile(binary, join(staged, BINARY))
 
-  const home = join(cacheFolder(), version)
-  const path = join(home, BINARY)
+  const versionFolder = join(cacheFolder(), version)
+  const path = join(versionFolder, BINARY)
   try {
-    renameFile(staged, home)
+    renameFile(staged, versionFolder)
   } catch (error) {
     // Another installation was faster: use its server if it works.
     if (!['ENOTEMPTY', 'EEXIST', 'EPERM'].includes((error as {code?: string}).code ?? '')) {

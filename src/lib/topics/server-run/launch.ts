@@ -72,9 +72,10 @@ export async function launch(
   const supervisors = servers.map((server) => new Supervisor(server, policy, reporter))
 
   return {
-    /** Separated by commas. */
+    /** The URLs of the servers, separated by commas. */
     url: servers.map(({url}) => url).join(','),
     isConfigured: config !== undefined,
+    /** Tells the user whether the data is kept. */
     dataNotice,
     /** As they were first started. */
     servers,
@@ -112,8 +113,10 @@ export const showLog =
     if (isWanted(line)) reporter.inform(`${name} ${line.replace(/^\[\d+\] \S+ \S+ /, '')}`)
   }
 
+/** Turns a failure of `use` into a UsageError that names the flag. */
 async function checkAccess(flag: string, use: () => Promise<unknown>): Promise<void> {
   await use().catch((error: Error) => {
+    // Node's messages look like `EACCES: permission denied, mkdir '/data'`.
     const [, why, path] = /^E[A-Z]+: (.*), \w+ '(.*)'$/s.exec(error.message) ?? []
     throw new UsageError(`${flag}: ${path ? `${path}: ${why}` : error.message}`)
   })
@@ -179,6 +182,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     const {apply, cluster = 1, config, context} = flags
     if (!apply) return undefined
     const {FollowedFiles} = await import('#topics/apply/follow.ts')
+    // The number of servers is unknown if a configuration file may connect them to others.
     const size = config === undefined ? cluster : undefined
     const files = new FollowedFiles(apply, {context, size, reporter: this.reporter})
     await files.read()

@@ -8,7 +8,7 @@ import {backgroundSpawnOptions, isWindows} from '#core/os/platform.ts'
 
 // Waits for the end of the pipe, then kills the process group $1 and removes the folder $2, if
 // given.
-const SCRIPT =
+const CLEANUP_SCRIPT =
   'read -r _; [ -z "$1" ] || kill -9 "-$1"; [ -z "$2" ] || rm -rf "$2" || { sleep 1; rm -rf "$2"; }'
 
 /**
@@ -39,7 +39,8 @@ export function cleanUpAtExit({child, folder}: {child?: ChildProcess; folder?: s
 
   const shell = spawn(
     '/bin/sh',
-    ['-c', SCRIPT, 'guard', child?.pid ? String(child.pid) : '', folder ?? ''],
+    // `guard` becomes $0, the name of the script.
+    ['-c', CLEANUP_SCRIPT, 'guard', child?.pid ? String(child.pid) : '', folder ?? ''],
     {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true,
@@ -72,6 +73,7 @@ export async function runTool(command: string, args: string[], cwd?: string): Pr
 
   const cleanup = cleanUpAtExit({child})
   const outputs = Promise.all([text(child.stdout), text(child.stderr)])
+  // If the program cannot start, nothing awaits `outputs`. This avoids an unhandled rejection.
   outputs.catch(() => {})
 
   try {
@@ -85,7 +87,7 @@ export async function runTool(command: string, args: string[], cwd?: string): Pr
     const [stdout, stderr] = await outputs
     if (code === 0) return stdout
     throw new CliError(
-      `${command} ${code === null ? `was killed by ${signal}` : `failed: ${reason(stderr)}`}`,
+      `${command} ${code === null ? `was killed by ${signal}` : `failed: ${summarizeErrors(stderr)}`}`,
     )
   } finally {
     cleanup.release()
@@ -93,7 +95,7 @@ export async function runTool(command: string, args: string[], cwd?: string): Pr
 }
 
 /** The errors of apt without its warnings, or the whole text of other programs. */
-function reason(stderr: string): string {
+function summarizeErrors(stderr: string): string {
   const lines = stderr.trim().split('\n')
   const errors = lines.filter((line) => line.startsWith('E: ')).map((line) => line.slice(3))
   return (errors.length ? errors : lines).join('; ')

@@ -25,7 +25,7 @@ class TemporaryFailure extends CliError {}
 const MAX_ATTEMPTS = 3
 const RETRY_DELAY_MS = 500
 
-/** NATS_SERVER_RELEASES is a mirror with the same layout. */
+/** The variable NATS_SERVER_RELEASES can name a mirror with the same layout instead. */
 const RELEASES = 'https://github.com/nats-io/nats-server/releases'
 
 export function releasesUrl(): string {
@@ -58,10 +58,10 @@ async function findLatest(url: string, {timeout, ...network}: Network): Promise<
   const response = await sendHttpRequest(url, {...network, signal: timedOut.signal})
     .finally(cancel)
     .catch((error) => {
-      throw unreachable(url, error, timedOut.signal, timeout)
+      throw toDownloadError(url, error, timedOut.signal, timeout)
     })
   response.destroy()
-  if ((response.statusCode ?? 0) >= 400) throw refused(url, response)
+  if ((response.statusCode ?? 0) >= 400) throw statusError(url, response)
 
   const tag = /\/v(\d[^/]*)$/.exec(response.headers.location ?? '')?.[1]
   if (tag) return tag
@@ -112,7 +112,7 @@ export function parseChecksums(listing: string): Map<string, string> {
   return sums
 }
 
-/** This system, as in the names of release archives. */
+/** This system, as in the names of release archives: `linux-amd64`. */
 export function system(platform: string = SYSTEM, arch: string = process.arch): string {
   const systems: Record<string, string> = {win32: 'windows'}
   const machines: Record<string, string> = {
@@ -148,7 +148,7 @@ async function* fetchChunks(
   try {
     const response = await followUrl(url, {...network, signal: stall.signal})
     if (response.statusCode === 404) throw new NotFoundError(`${url} does not exist`)
-    if (response.statusCode !== 200) throw refused(url, response)
+    if (response.statusCode !== 200) throw statusError(url, response)
 
     for await (const chunk of response) {
       cancel()
@@ -156,13 +156,14 @@ async function* fetchChunks(
       yield chunk
     }
   } catch (error) {
-    throw unreachable(url, error, stall.signal, timeout)
+    throw toDownloadError(url, error, stall.signal, timeout)
   } finally {
     cancel()
     stall.abort()
   }
 }
 
+/** Repeats a request after a `TemporaryFailure`, up to `MAX_ATTEMPTS` attempts in all. */
 function withRetries<T>(request: () => Promise<T>, {reporter}: Network): Promise<T> {
   let failures = 0
   const shouldRetry = (error: unknown) => {
@@ -173,13 +174,13 @@ function withRetries<T>(request: () => Promise<T>, {reporter}: Network): Promise
   return retry(request, {timeout: Infinity, interval: RETRY_DELAY_MS, shouldRetry})
 }
 
-function refused(url: string, {statusCode = 0, statusMessage = ''}: IncomingMessage): CliError {
+function statusError(url: string, {statusCode = 0, statusMessage = ''}: IncomingMessage): CliError {
   const Failure = statusCode >= 500 ? TemporaryFailure : CliError
   const status = `${statusCode} ${statusMessage}`.trim()
   return new Failure(`${maskServerUrls(url)} answers ${status}`, {exitCode: ExitCode.Unreachable})
 }
 
-function unreachable(
+function toDownloadError(
   url: string,
   error: unknown,
   timedOut: AbortSignal,

@@ -32,8 +32,9 @@ export type ServerOptions = {
   jetstream?: boolean
   /** Folder for JetStream data (default: a temporary folder, removed with the server). */
   storeDir?: string
-  /** Where the configuration file names a folder for JetStream data, if it does. */
+  /** The setting in the configuration file that names a folder for JetStream data, if any. */
   storeSetting?: StoreSetting
+  /** Further arguments for nats-server. */
   args?: string[]
   /** Receives each line of the log, and the server's name. */
   onLog?: (line: string, name?: string) => void
@@ -104,6 +105,7 @@ function renderSystemConfig({
   const accounts = `accounts { $SYS { users: ${JSON.stringify(users)} } }\n`
   if (calloutIssuer === undefined) return accounts
 
+  // Clients without a login become this user. Those in `auth_users` bypass the callout.
   const anonymous = 'no-login'
   const callout = {issuer: calloutIssuer, account: '$SYS', auth_users: [systemUser, anonymous]}
   const authorization = {users: [{user: anonymous}], auth_callout: callout}
@@ -119,6 +121,7 @@ async function startProcess(options: ServerOptions, folder: string): Promise<Loc
     // Ctrl+C must not reach the server, which stops after its clients.
     ...backgroundSpawnOptions(),
     // The default folder for JetStream data is in TMPDIR, where servers would share it.
+    // A configuration can use `$QUOTED_TMPDIR`, which is quoted because the server parses it.
     env: {...process.env, TMPDIR: folder, TMP: folder, QUOTED_TMPDIR: renderText(folder)},
   })
 
@@ -164,6 +167,7 @@ async function startProcess(options: ServerOptions, folder: string): Promise<Loc
     const httpUrl = ports.monitoring?.[0]
     const websocketUrl = ports.websocket?.[0]
     const port = Number(new URL(url).port)
+    // This port is for a restart. An HTTPS port is not reused, because --http_port is plain HTTP.
     const httpPort = httpUrl?.startsWith('http:') ? Number(new URL(httpUrl).port) : options.httpPort
 
     return {

@@ -1,5 +1,6 @@
-// nats-server does not lock its folder, and closes its files when it is idle. So this also reads
-// the arguments and configurations of the running servers.
+// Finds the running server that uses a store, a folder with JetStream data. nats-server does not
+// lock its store, and closes its files when it is idle. So besides open files, this reads the
+// arguments and configurations of the running servers.
 import {readdirSync, readFileSync, readlinkSync, statSync} from 'node:fs'
 import {basename, isAbsolute, join} from 'node:path'
 import {SYSTEM} from '#core/os/platform.ts'
@@ -34,11 +35,11 @@ export async function findStoreUser(
   const isServer: IsServer = (program) =>
     basename(program).startsWith('nats-server') || basename(program) === basename(binary)
   const servers = platform === 'linux' ? listWithProc(isServer) : await listWithTools(isServer)
-  const isUser = (server: ServerProcess) =>
-    listFolders(server).some((folder) =>
+  const usesStore = (server: ServerProcess) =>
+    listStoreFolders(server).some((folder) =>
       stores.includes(identifyStore(server.locate(folder)) ?? ''),
     )
-  return servers.find(isUser)?.pid
+  return servers.find(usesStore)?.pid
 }
 
 /** Processes end, and those of other users cannot be read. */
@@ -57,8 +58,9 @@ function identifyStore(folder: string): string | undefined {
 }
 
 /** Open files come first, because a configuration may have changed since the start. */
-function listFolders(server: ServerProcess): string[] {
+function listStoreFolders(server: ServerProcess): string[] {
   const {args, env, openFiles} = server
+  // In `/data/jetstream/ACCOUNT/streams/…`, the store is `/data`.
   const open = openFiles.flatMap(
     (file) => /^(.*)\/jetstream\/[^/]+\/(streams|_js_)\//.exec(file)?.[1] ?? [],
   )
@@ -74,7 +76,11 @@ function listFolders(server: ServerProcess): string[] {
   return env.TMPDIR ? [join(env.TMPDIR, 'nats')] : []
 }
 
-/** Go accepts one or two dashes, and a value after `=` or as the next argument. */
+/**
+ * Go accepts one or two dashes, and a value after `=` or as the next argument.
+ *
+ * @param names the spellings of one flag, as a pattern: `c|config`
+ */
 const readFlag = (args: string[], names: string): string | undefined =>
   new RegExp(`(?:^|\0)--?(?:${names})[=\0]([^\0]*)`).exec(args.join('\0'))?.[1]
 
@@ -101,7 +107,7 @@ function readProcess(pid: number, isServer: IsServer): ServerProcess | undefined
   return {pid, args, env, openFiles, locate}
 }
 
-/** For macOS. It does not see variables, or arguments with spaces. */
+/** For macOS. It does not see environment variables, or arguments with spaces. */
 async function listWithTools(isServer: IsServer): Promise<ServerProcess[]> {
   const servers: ServerProcess[] = []
   for (const line of (await runTool('ps', ['-xww', '-o', 'pid=', '-o', 'args='])).split('\n')) {
@@ -109,6 +115,7 @@ async function listWithTools(isServer: IsServer): Promise<ServerProcess[]> {
     if (!isServer(program)) continue
 
     const files = await runTool('lsof', ['-nP', '-Ffn', '-p', pid]).catch(() => '')
+    // For each file, lsof prints a line `fDESCRIPTOR` and a line `nPATH`.
     const cwd = /^fcwd\nn(.*)/m.exec(files)?.[1] ?? '/'
     const openFiles = files.match(/(?<=^n)\/.*/gm) ?? []
     const locate = (path: string) => (isAbsolute(path) ? path : join(cwd, path))

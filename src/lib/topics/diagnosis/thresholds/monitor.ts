@@ -40,7 +40,8 @@ const orNone =
   (text: string) =>
     text === '-1' ? (0 as T) : read(text)
 
-/** Each threshold has a flag, and a reader for its value in metadata. */
+// Each threshold has a `flag`, and `read` for its text in metadata. If `read` returns undefined,
+// `wanted` completes the message `… is not …`.
 const COUNT = {wanted: 'a count', read: orNone<Integer>(parseCount)}
 const atCount = (summary: string) => ({...COUNT, flag: countFlag({summary})})
 /** Like `atCount`, but the flag accepts -1 for no threshold, too. */
@@ -157,7 +158,7 @@ function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckV
   })
   return {
     statuses: [
-      ...checkOrder(messageLimits),
+      ...checkMessageLimitOrder(messageLimits),
       ...compareWithLimits(messages, messageLimits, counted(messages, 'message')),
       ...compareWithLimits(subjects, subjectLimits, counted(subjects, 'subject')),
     ],
@@ -174,10 +175,10 @@ function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckV
 }
 
 /**
- * Reports thresholds that are meant as "this many or more": they would never raise an alert on a
- * growing stream.
+ * Reports `msgs-warn` below `msgs-critical`. That order suggests "this many or more", but both are
+ * lower bounds, so they would not raise an alert on a growing stream.
  */
-function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
+function checkMessageLimitOrder({warn, critical}: CheckLimits): CheckStatus[] {
   if (!warn || !critical || warn >= critical) return []
   const text = `msgs-warn ${formatNumber(warn)} is below msgs-critical ${formatNumber(critical)}: both mean this many messages or fewer`
   return [{level: followsGoClient() ? 'ok' : 'unknown', text}]
@@ -197,37 +198,38 @@ function checkSources(
     'max-sources': most,
   } = thresholds
 
-  const own = Array.isArray(sources) ? sources : []
-  const copied = mirror ? [mirror] : own
-  const followers = copied.map((source) => readFollower({...source, name: formatOrigin(source)}))
+  const sourceList = Array.isArray(sources) ? sources : []
+  const origins = mirror ? [mirror] : sourceList
+  const followers = origins.map((source) => readFollower({...source, name: formatOrigin(source)}))
   const {statuses, lagged, inactive} = checkOrigins(
     followers,
     {lag, silence},
     mirrorLag,
     mirrorProblem,
   )
-  const isWatched = Boolean(lag || silence)
+  const hasOriginLimits = Boolean(lag || silence)
   // The Go client always reports the number.
   const countsSources = least || most || followsGoClient()
 
   return {
     statuses: [
-      ...(countsSources ? [expectCount(own.length, 'source', least, most)] : []),
-      ...(isWatched && copied.length === 0
+      ...(countsSources ? [expectCount(sourceList.length, 'source', least, most)] : []),
+      ...(hasOriginLimits && origins.length === 0
         ? [criticalUnless(false, 'the stream has neither a mirror nor sources')]
         : statuses),
     ],
     measures: [
       {
         name: 'sources',
-        value: own.length,
+        value: sourceList.length,
+        // A measure has two limits. Here they carry the minimum and the maximum.
         warn: least,
         critical: most,
         isLow: 'warn',
         help: 'Sources that the stream copies from',
       },
       ...(mirror ? measureMirror(readFollower(mirror), thresholds) : []),
-      ...(isWatched
+      ...(hasOriginLimits
         ? [
             {
               name: 'sources_lagged',
@@ -383,9 +385,10 @@ const COUNTS = [
   ],
 ] as const
 
+/** Checks the time since the last delivery or acknowledgement; `critical` is in milliseconds. */
 function checkAge(
   what: string,
-  {last_active: last, consumer_seq: count}: ConsumerInfo['delivered'] = {},
+  {last_active: last, consumer_seq: sequence}: ConsumerInfo['delivered'] = {},
   info: ConsumerInfo,
   critical: number | undefined,
 ): CheckStatus[] {
@@ -394,7 +397,7 @@ function checkAge(
     const age = Math.max(0, serverClock(info) - Date.parse(last))
     return compareWithLimits(age, {critical}, `Last ${what} ${duration(age)} ago`)
   }
-  if (!count) return [criticalUnless(false, `No ${what} yet`)]
+  if (!sequence) return [criticalUnless(false, `No ${what} yet`)]
 
   const text = `The time of the last ${what} is unknown, as after a restart of the server`
   const waiting = plus(info.num_pending ?? 0, info.num_ack_pending ?? 0)

@@ -1,3 +1,7 @@
+// The servers that keep a stream or consumer form a RAFT group: a leader and its followers. During
+// a move, `cluster.desired` lists the target servers. A `pending` peer is joining or leaving, and
+// is not a member of the group.
+
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
 import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
@@ -38,7 +42,7 @@ export const REPLICA_SILENCE_MS = 5000
 /**
  * Servers take minutes to mark a replica as offline that was killed or hangs.
  *
- * @param silence a threshold that was given, which alone decides
+ * @param silence replaces `REPLICA_SILENCE_MS`. If it is given, the `offline` mark is ignored.
  */
 export function listDownReplicas(cluster: Replicated['cluster'], silence?: number) {
   return listFollowers(cluster).filter((peer) => {
@@ -56,7 +60,10 @@ export const isUnsettled = ({cluster}: Replicated): boolean =>
   Boolean(leaderWarning(cluster)) ||
   listFollowers(cluster).some(({active, offline, pending}) => active === 0 && !offline && !pending)
 
-/** Before 2.15, this is also true for a moment while replicas are added. */
+/**
+ * Whether a group has fewer servers than configured, and is not moving. Before 2.15, this is also
+ * true for a moment while replicas are added.
+ */
 export function lacksReplicas({config, cluster}: Replicated): boolean {
   const others = listFollowers(cluster).length
   // A server that has started without its cluster does not know the group yet.
@@ -112,8 +119,8 @@ export function checkPeers(
   const expectedButDown = members.filter(
     (peer) => expected && cluster.leader && (peer.offline || downReplicas.includes(peer)),
   )
-  const lagStatuses = checkLag(cluster, lag)
-  const silenceStatuses = checkFollowers('replica', members.map(readFollower), {silence})
+  const lagCheck = checkLag(cluster, lag)
+  const silenceCheck = checkFollowers('replica', members.map(readFollower), {silence})
 
   return {
     statuses: [
@@ -122,8 +129,8 @@ export function checkPeers(
         ? [expectCount(size, 'peer', expected, expected)]
         : []),
       ...expectedButDown.map(({name}) => criticalUnless(false, `${name} is down`)),
-      ...lagStatuses.statuses,
-      ...silenceStatuses.statuses,
+      ...lagCheck.statuses,
+      ...silenceCheck.statuses,
     ],
     measures: [
       {
@@ -135,12 +142,12 @@ export function checkPeers(
       },
       {
         name: 'peer_lagged',
-        value: lagStatuses.lagged,
+        value: lagCheck.lagged,
         help: 'Replicas that are too many operations behind',
       },
       {
         name: 'peer_inactive',
-        value: silenceStatuses.inactive,
+        value: silenceCheck.inactive,
         help: 'Replicas that were not seen for too long',
       },
     ],
@@ -157,17 +164,21 @@ function checkLag(cluster: ClusterInfo, limit: Integer | undefined) {
   const peers = listFollowers(cluster)
   const {statuses, lagged} = checkFollowers('replica', peers.map(readFollower), {lag: limit})
   const problems = statuses.filter(({level}) => level !== 'ok')
+  // These peers are below the limit, but are still joining or have not answered yet.
   const unheard = peers
     .filter((peer) => (peer.lag ?? 0) < limit)
     .filter((peer) => (peer.pending ? isJoining(peer, cluster) : peer.active === 0))
-  const unlisted = listTargets(cluster).filter(
+  const unlistedTargets = listTargets(cluster).filter(
     ({name}) => name !== cluster.leader && !peers.some((peer) => peer.name === name),
   )
-  const unknown = [...unheard, ...unlisted].map(({name}) => name)
+  const withUnknownLag = [...unheard, ...unlistedTargets].map(({name}) => name)
 
-  if (cluster.leader && unknown.length > 0) {
-    const text = `${counted(unknown.length, 'replica')} with an unknown lag: ${formatNames(unknown)}`
-    return {statuses: [...problems, criticalUnless(false, text)], lagged: lagged + unknown.length}
+  if (cluster.leader && withUnknownLag.length > 0) {
+    const text = `${counted(withUnknownLag.length, 'replica')} with an unknown lag: ${formatNames(withUnknownLag)}`
+    return {
+      statuses: [...problems, criticalUnless(false, text)],
+      lagged: lagged + withUnknownLag.length,
+    }
   }
 
   // A new replica is reported as current between joining the group and asking for the messages.

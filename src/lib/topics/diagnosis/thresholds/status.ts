@@ -120,6 +120,7 @@ export type Follower = {
 export function readFollower({name, lag, active, current}: PeerInfo | SourceState): Follower {
   const silence = integerOrZero(active)
   const isOutdated = current === false
+  // 1e17 nanoseconds are about 3 years; the maximum duration of Go is about 292 years.
   const isUnheard = silence < 0 || silence > 1e17 || (isOutdated && silence === 0)
   return {
     name,
@@ -130,7 +131,8 @@ export function readFollower({name, lag, active, current}: PeerInfo | SourceStat
 }
 
 /**
- * Compares followers with limits.
+ * Compares followers with limits. `lagged` and `inactive` in the result count those that have
+ * reached the limit for lag and for silence.
  *
  * @param noun for the texts, such as `replica`
  */
@@ -145,20 +147,20 @@ export function checkFollowers(
   // An outdated follower may be behind although it has reached no limit.
   const canReportOk = !followers.some(({isOutdated}) => isOutdated)
   const describe = (
-    wrong: Follower[],
-    how: string,
-    good: string,
+    failing: Follower[],
+    badState: string,
+    goodState: string,
     show: (follower: Follower) => string,
   ): CheckStatus[] => {
-    if (wrong.length > 0) {
+    if (failing.length > 0) {
       return [
         criticalUnless(
           false,
-          `${counted(wrong.length, noun)} ${how}: ${formatNames(wrong.map(show))}`,
+          `${counted(failing.length, noun)} ${badState}: ${formatNames(failing.map(show))}`,
         ),
       ]
     }
-    return canReportOk ? [criticalUnless(true, `${noun}s are ${good}`)] : []
+    return canReportOk ? [criticalUnless(true, `${noun}s are ${goodState}`)] : []
   }
 
   const statuses = [
@@ -176,15 +178,15 @@ const showSilence = ({name, silence}: Follower) =>
 /** A flag for the number that raises an alert; the Go client accepts -1 for none. */
 export const countLimit = (summary: string) => numberLimit(0)({summary, minusOneMeans: 'none'})
 
-const NONE = '-1 for none'
+const NO_LIMIT_HINT = '-1 for none'
 
 /** A flag for a share of a limit in percent. */
 export const percentLimit = (summary: string) =>
   numberFlag(
     'PERCENT',
-    `a percentage; give a number from 0 up, or ${NONE}`,
+    `a percentage; give a number from 0 up, or ${NO_LIMIT_HINT}`,
     parsePercentLimit,
-  )({summary: `${summary} (${NONE})`})
+  )({summary: `${summary} (${NO_LIMIT_HINT})`})
 
 function parsePercentLimit(text: string): number | undefined {
   if (text === '-1') return 0
@@ -208,23 +210,23 @@ export const alertFlags = <Name extends string, F>(
 /** A flag for the duration (ms) that raises an alert. Unlike `countLimit`, it has no -1. */
 export const durationThreshold = (summary: string) => durationFlag({summary})
 
-type Pair = Pick<CheckLimits, 'warn' | 'critical'>
+type LimitPair = Pick<CheckLimits, 'warn' | 'critical'>
 
 /**
  * Reads the limits of a pair of flags. A default that contradicts the given flag is ignored.
  *
- * @param isLow whether low values raise the alert. Without the last argument, they do not. If that
- *   argument is given without `isLow`, the order of the limits decides.
+ * @param isLow whether low values raise the alert. It is false if the whole options object is
+ *   omitted. With an object that lacks it, they do if the warning is above the critical limit.
  * @throws UsageError when the alert would come before the warning
  */
 export function readLimits<W extends string, C extends string>(
   options: {[flag in W | C]?: Integer | undefined},
   warnFlag: W,
   criticalFlag: C,
-  {defaults = {}, isLow}: {defaults?: Pair; isLow?: boolean} = {isLow: false},
+  {defaults = {}, isLow}: {defaults?: LimitPair; isLow?: boolean} = {isLow: false},
 ): CheckLimits {
-  const given: Pair = {warn: options[warnFlag], critical: options[criticalFlag]}
-  const isInWrongOrder = ({warn, critical}: Pair) =>
+  const given: LimitPair = {warn: options[warnFlag], critical: options[criticalFlag]}
+  const isInWrongOrder = ({warn, critical}: LimitPair) =>
     isLow !== undefined && Boolean(warn && critical && (isLow ? warn < critical : warn > critical))
 
   if (isInWrongOrder(given)) {
