@@ -14,8 +14,9 @@ const MAX_BYTES = 1024 * 1024
 export type Print = (write: () => void) => void
 
 /**
- * A copy is saved before its origin, so that it is not ahead after a restore. But a work queue or
- * interest stream deletes what was copied, which would then be in neither backup.
+ * A copy (a stream that mirrors or sources another, its origin) is saved first, so that it is not
+ * ahead after a restore. But an origin that is a work queue or interest stream is saved first: it
+ * deletes what was copied, which would otherwise be in neither backup.
  */
 const mustPrecede = ({config: one}: StreamInfo, {config: other}: StreamInfo): boolean =>
   (other.retention === 'limits' && copiesFrom(one, other)) ||
@@ -41,13 +42,13 @@ export function startBackups<T>(
       return save(info.config.name, output.print)
     }
     const saving = earlier.then(() => limit(work, estimateSize(info)))
-    return {output, saving, ended: saving.catch(() => {})}
+    return {output, saving, settled: saving.catch(() => {})}
   }
 
   const sorted = streams.toSorted((a, b) => (a.config.name < b.config.name ? -1 : 1))
   const backups = new Map<string, ReturnType<typeof start>>()
   for (const info of sortByNeeds(sorted, listEarlier)) {
-    const earlier = listEarlier(info).map(({config}) => backups.get(config.name)?.ended)
+    const earlier = listEarlier(info).map(({config}) => backups.get(config.name)?.settled)
     backups.set(info.config.name, start(info, Promise.all(earlier)))
   }
 
@@ -61,9 +62,9 @@ export function startBackups<T>(
     /** Starts no more backups, and waits for those that are running. */
     async stop(): Promise<void> {
       stopped.abort()
-      for (const {output, ended} of backups.values()) {
+      for (const {output, settled} of backups.values()) {
         output.release()
-        await ended
+        await settled
       }
     },
   }

@@ -53,6 +53,7 @@ export class RestoredStream {
 
   async update(api: JetStreamApi): Promise<void> {
     const {name, samples} = this
+    // A failed request counts as no consumers or no answer, and does not end the wait.
     const [consumers, stream] = await Promise.all([
       listUnlisted(this, samples).length > 0
         ? api.optional((api) => consumerNames(api, name)).catch(() => [])
@@ -96,7 +97,7 @@ const isOpen = ({verdict}: RestoredStream) => verdict.status === 'open'
  * Waits until a cluster lists the restored consumers and the replicas are current, as long as it
  * makes progress. It warns of what is still missing then.
  *
- * @param result is still printed with --json
+ * @param result goes into the error, so that --json still prints it
  * @returns the backups whose streams the cluster has replaced with empty ones
  * @throws CliError with the exit code of a signal that ends the wait
  */

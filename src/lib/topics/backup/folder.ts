@@ -51,6 +51,7 @@ export type CaptureRecord = {
   stream?: string
   started?: string
   ended?: string
+  /** The number of messages that are missing because they were redelivered out of order. */
   dropped?: number
 }
 
@@ -112,16 +113,16 @@ export function readDescription(folder: string): BackupDescription {
   const path = join(folder, DESCRIPTION)
   if (!existsSync(path)) {
     checkFolder(folder)
-    const [stream] = listAccountStreams(folder)
-    if (stream?.startsWith(INCOMPLETE)) {
-      const hint = `to restore the partial backup, use the folder ${join(folder, stream)}`
+    const [subfolder] = listAccountStreams(folder)
+    if (subfolder?.startsWith(INCOMPLETE)) {
+      const hint = `to restore the partial backup, use the folder ${join(folder, subfolder)}`
       throw new NotFoundError(
         `no backup in ${folder}: the server could save only a part of the stream`,
         hint,
       )
     }
-    if (stream) {
-      const hint = `name one of its streams, such as ${join(folder, stream)}, or use nats backup restore account`
+    if (subfolder) {
+      const hint = `name one of its streams, such as ${join(folder, subfolder)}, or use nats backup restore account`
       throw new NotFoundError(
         `no backup in ${folder}: it contains the backup of a whole account`,
         hint,
@@ -150,7 +151,8 @@ export function readDescription(folder: string): BackupDescription {
 
 /**
  * The folders that `account backup` created in a directory, sorted. Streams have no dot in their
- * name. A link counts unless it leads to another of them; without a target, its restore fails.
+ * name. A link is listed too, unless it leads to a file, the directory or one of these folders.
+ * So a broken link is listed, and its restore fails.
  *
  * @throws NotFoundError if it does not exist
  */
@@ -210,6 +212,7 @@ export class PendingBackup {
   /** Where to write the archive. */
   readonly partialPath: string
   private readonly folder: string
+  /** Undefined if the folder existed before. */
   private readonly createdFolder: string | undefined
   private readonly onExit = () => this.abandon()
   private readonly timer: NodeJS.Timeout
@@ -237,7 +240,7 @@ export class PendingBackup {
     try {
       writeFileSync(draft, `${toJson(description, 2)}\n`)
       await withLock(join(folder, LOCK), () => {
-        this.keepIfAhead(description, reporter)
+        this.keepOldBackupIfAhead(description, reporter)
         const replaced = describeBackup(folder)
         // The old description is removed first, so that it is never combined with the new archive.
         rmSync(join(folder, DESCRIPTION), {force: true})
@@ -273,8 +276,11 @@ export class PendingBackup {
     }
   }
 
-  /** After a lost disk, a stream comes back empty, and the old backup is its only copy. */
-  private keepIfAhead({config, state}: BackupDescription, reporter: Reporter): void {
+  /**
+   * Moves the old backup into a subfolder if its last sequence is higher than the new one. After a
+   * lost disk, a stream comes back empty, and the old backup is its only copy.
+   */
+  private keepOldBackupIfAhead({config, state}: BackupDescription, reporter: Reporter): void {
     const {folder} = this
     const old = tryDescription(folder)
     if (old?.config.name !== config.name || old.state.messages === 0) return

@@ -22,7 +22,7 @@ const SILENT_MS = 2000
 /** Servers take minutes to call a killed peer offline. */
 const OFFLINE_MS = 5000
 /** The inactive threshold of a consumer without a durable name, in nanoseconds. */
-const EPHEMERAL_NS = 5e9
+const EPHEMERAL_LIFETIME_NS = 5e9
 
 export type Restored = {backup: BackupDescription; consumers: ConsumerConfig[]}
 
@@ -39,6 +39,7 @@ export type Sample = {
 type Lack = {text: string; amount: number}
 
 export type Verdict = {
+  /** `open` is not decided yet. `replaced` means that the peers chose their own, empty stream. */
   status: 'confirmed' | 'open' | 'replaced'
   lacks: Lack[]
   /** The servers of replicas that are not waited for. */
@@ -79,7 +80,7 @@ export function judgeRestore(restored: Restored, samples: Sample[]): Verdict {
  */
 export function listUnlisted({consumers}: Restored, samples: Sample[]): ConsumerConfig[] {
   return consumers.filter(({name, durable_name: durable, inactive_threshold: threshold}) => {
-    const lifetimeMs = (Number(threshold) || (durable ? Infinity : EPHEMERAL_NS)) / 1e6
+    const lifetimeMs = (Number(threshold) || (durable ? Infinity : EPHEMERAL_LIFETIME_NS)) / 1e6
     return samples.every(
       ({ms, consumers: listed}) => listed && !listed.includes(name!) && ms <= lifetimeMs,
     )
@@ -113,9 +114,9 @@ function listLags(backup: BackupDescription, sample: Sample, lastWithLeader?: Sa
   }
 
   // Beside publishers, a replica may never be current, although it has the restored messages.
-  const published = minus(info.state.last_seq, backup.state.last_seq)
+  const publishedSinceRestore = minus(info.state.last_seq, backup.state.last_seq)
   const isBehind = (peer: PeerInfo) =>
-    isSilent(peer) || (peer.lag ? peer.lag > published : !peer.current)
+    isSilent(peer) || (peer.lag ? peer.lag > publishedSinceRestore : !peer.current)
   const offline = listOffline(sample)
   return (info.cluster.replicas ?? [])
     .filter((peer) => !offline.includes(peer.name) && isBehind(peer))
@@ -125,6 +126,7 @@ function listLags(backup: BackupDescription, sample: Sample, lastWithLeader?: Sa
     }))
 }
 
+/** `active` is the time since the peer was last heard from, in nanoseconds. */
 const isSilent = ({active}: PeerInfo): boolean => Number(active) / 1e6 > SILENT_MS
 
 function listOffline(sample: Sample): string[] {

@@ -48,6 +48,7 @@ type AnyClaims = Omit<Claims, 'nats'> & {nats: {[field: string]: unknown}}
  * @returns the claims as they were signed, and a function that renders them for people
  */
 export function decodeJwt(text: string, where: string): {claims: AnyClaims; render: () => string} {
+  // These claims, which are rendered, are converted to the current version of the format.
   const {jwt, claims} = readJwt(text, where)
   const render = () => {
     try {
@@ -66,7 +67,7 @@ export function decodeJwt(text: string, where: string): {claims: AnyClaims; rend
 
 function renderClaims(claims: Claims): string {
   const origin = findClaimsOrigin(claims)
-  const token: Row[] = [
+  const tokenRows: Row[] = [
     ['Id', claims.jti],
     ['Audience', claims.aud],
     ['Issued At', shownTime(claims.iat)],
@@ -80,7 +81,7 @@ function renderClaims(claims: Claims): string {
     .flatMap(([field, value]) => toRows(field, value))
 
   const sections = [
-    {title: 'Token', rows: token},
+    {title: 'Token', rows: tokenRows},
     ...typeSections(claims, origin.role),
     ...unlessEmpty('Additional Settings', additional),
     ...unlessEmpty('Validation Issues', listIssues(claims, origin)),
@@ -158,7 +159,7 @@ function listIssues({exp, nbf}: Claims, origin: ReturnType<typeof findClaimsOrig
   if (origin.revoked) {
     issues.push(['Revoked', `account ${origin.signer.account} has revoked the user`])
   }
-  if (origin.isRemoved) issues.push(['Signed by', origin.signedBy])
+  if (origin.isSignerRemoved) issues.push(['Signed by', origin.signedBy])
   return issues
 }
 

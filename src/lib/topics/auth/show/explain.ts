@@ -26,10 +26,13 @@ import {warnAboutCopies} from '../store/two-stores.ts'
 import {appliedSections, calloutRow, renderAccountClaims, shownTime} from './render.ts'
 import {hideSecrets} from './secrets.ts'
 
-type Signer = {operator?: string; account?: string; role?: string}
+type SignerNames = {operator?: string; account?: string; role?: string}
 
-/** Searches the store for the key that signed a JWT. `signer` is empty if it is not found. */
-function findSigner({iss, nats}: Claims): {account?: Account; role?: Role; signer: Signer} {
+/**
+ * Searches the store for the issuer of a JWT. `signer` is empty if it is not found. An account is
+ * found by its public key, even if it no longer has the key that signed.
+ */
+function findSigner({iss, nats}: Claims): {account?: Account; role?: Role; signer: SignerNames} {
   for (const operator of listOperators(ignoreBroken)) {
     if ([operator.claims.sub, ...(operator.claims.nats.signing_keys ?? [])].includes(iss)) {
       return {signer: {operator: operator.name}}
@@ -50,14 +53,14 @@ function findSigner({iss, nats}: Claims): {account?: Account; role?: Role; signe
   return {signer: {}}
 }
 
-function validity({nbf, exp}: Claims): string {
-  const until = (seconds: unknown) => Number(seconds) * 1000 - Date.now()
-  if (nbf !== undefined && until(nbf) > 0) {
-    return `from ${shownTime(nbf)} on, in ${duration(until(nbf))}`
+function describeValidity({nbf, exp}: Claims): string {
+  const msUntil = (seconds: unknown) => Number(seconds) * 1000 - Date.now()
+  if (nbf !== undefined && msUntil(nbf) > 0) {
+    return `from ${shownTime(nbf)} on, in ${duration(msUntil(nbf))}`
   }
   if (!exp) return 'always'
 
-  const left = until(exp)
+  const left = msUntil(exp)
   return left > 0
     ? `until ${shownTime(exp)}, for ${duration(left)}`
     : `no longer: it expired ${duration(-left)} ago, at ${shownTime(exp)}`
@@ -67,7 +70,7 @@ type Explanation = {
   type: string
   name: string
   public_key: string
-  signed_by: Signer & {public_key: string}
+  signed_by: SignerNames & {public_key: string}
   valid: boolean
   revoked?: boolean
   permissions?: UserLimits | Claims<UserLimits>['nats']
@@ -84,10 +87,10 @@ export function findClaimsOrigin(claims: Claims) {
     signer.operator && `operator ${signer.operator}`,
   ]
 
-  // The account no longer has the key that signed this user.
-  const isRemoved =
+  const isSignerRemoved =
     nats.type === 'user' && account !== undefined && !listUserSigners(account).includes(iss)
-  const signedBy = isRemoved
+  // For example, `role admin of account APP of operator ACME`.
+  const signedBy = isSignerRemoved
     ? `a key that account ${account.name} no longer has: servers reject it`
     : names.filter(Boolean).join(' of ') || 'an unknown key'
 
@@ -95,7 +98,7 @@ export function findClaimsOrigin(claims: Claims) {
     nats.type === 'user' &&
     account !== undefined &&
     isRevoked({claims: claims as Claims<UserLimits>, account})
-  return {signer, account, role, signedBy, isRemoved, revoked}
+  return {signer, account, role, signedBy, isSignerRemoved, revoked}
 }
 
 /** The limits and permissions that apply to a user: its own, its role's, or the defaults. */
@@ -105,8 +108,8 @@ export function userSections(user: Claims<UserLimits>): Section[] {
     return appliedSections(applyToUser({claims: user, account}))
   }
   if (!isScoped(user)) {
-    const unknown = 'default permissions of the account would apply, but it is not stored here'
-    return permissionSections(user.nats, hasPermissions(user.nats) ? undefined : unknown)
+    const defaultsNote = 'default permissions of the account would apply, but it is not stored here'
+    return permissionSections(user.nats, hasPermissions(user.nats) ? undefined : defaultsNote)
   }
   return [
     {
@@ -125,7 +128,7 @@ export function responseSections({error, jwt}: AuthorizationResponseClaims): Sec
   const rows: Row[] = [
     ['User', claims.name || claims.sub],
     ['Account', claims.aud ?? signer.account ?? claims.nats.issuer_account ?? claims.iss],
-    ['Valid', validity(claims)],
+    ['Valid', describeValidity(claims)],
   ]
   return [{title: 'Admitted', rows}, ...userSections(claims)]
 }
@@ -141,13 +144,13 @@ export function explainClaims(
   claims: Claims,
   reporter: Reporter,
 ): {text: string; result: Explanation} {
-  const {signer, account, signedBy, isRemoved, revoked} = findClaimsOrigin(claims)
+  const {signer, account, signedBy, isSignerRemoved, revoked} = findClaimsOrigin(claims)
   if (signer.operator) warnAboutCopies(signer.operator, reporter)
   const {sub, iss, name = '', iat, nats} = claims
   const about: Row[] = [
     ['Signed by', [iss, signedBy]],
     ['Issued', shownTime(iat)],
-    ['Valid', validity(claims)],
+    ['Valid', describeValidity(claims)],
   ]
 
   const valid = isCurrent(claims)
@@ -186,6 +189,6 @@ export function explainClaims(
 
   return {
     text: renderRecord(headline, [{rows}, ...userSections(user)]),
-    result: {...result, valid: valid && !revoked && !isRemoved, revoked, permissions},
+    result: {...result, valid: valid && !revoked && !isSignerRemoved, revoked, permissions},
   }
 }

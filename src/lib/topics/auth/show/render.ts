@@ -25,14 +25,14 @@ import {
 export const shownTime = (seconds: Seconds | undefined): string | undefined =>
   seconds === undefined ? undefined : dateTime(new Date(Number(seconds) * 1000))
 
-const configuration = (headline: string, rows: Row[], sections: Section[] = []): string =>
+const renderConfiguration = (headline: string, rows: Row[], sections: Section[] = []): string =>
   renderRecord(headline, [{title: 'Configuration', rows}, ...sections])
 
 export function renderOperator(operator: Operator): string {
   const {sub, exp, nats} = operator.claims
   const accounts = listAccounts(operator, ignoreBroken)
   const system = accounts.find(isSystem)
-  return configuration(`Operator ${operator.name} (${sub})`, [
+  return renderConfiguration(`Operator ${operator.name} (${sub})`, [
     ['Name', operator.name],
     ['Subject', sub],
     ['Tags', nats.tags],
@@ -50,7 +50,7 @@ export function renderOperator(operator: Operator): string {
 }
 
 export function renderAccount(account: Account): string {
-  const about: Row[] = [
+  const extraRows: Row[] = [
     ['Operator', account.operator.name],
     ['System Account', isSystem(account)],
   ]
@@ -63,12 +63,12 @@ export function renderAccount(account: Account): string {
   }
 
   return renderRecord(`Account ${name} (${claims.sub})`, [
-    ...accountSections(name, claims, about, users.length),
+    ...accountSections(name, claims, extraRows, users.length),
     ...accessSections(claims.nats, label),
   ])
 }
 
-/** @param label names a public key */
+/** @param label turns a public key into the text to show, such as `alice (UA…)` */
 function accessSections(nats: AccountClaims, label = (key: string) => key): Section[] {
   const {authorization: callout, default_permissions: defaults = {}, revocations = {}} = nats
   const sections = hasPermissions(defaults) ? subjectSections('Default Permissions', defaults) : []
@@ -93,18 +93,14 @@ function accessSections(nats: AccountClaims, label = (key: string) => key): Sect
     : sections
 }
 
-/**
- * Renders the claims of an account that may not be in the store.
- *
- * @param about additional rows
- */
+/** Renders the claims of an account that may not be in the store. */
 export function renderAccountClaims(
   name: string,
   claims: Claims<AccountClaims>,
-  about: Row[] = [],
+  extraRows: Row[] = [],
 ): string {
   return renderRecord(`Account ${name} (${claims.sub})`, [
-    ...accountSections(name, claims, about),
+    ...accountSections(name, claims, extraRows),
     ...accessSections(claims.nats),
   ])
 }
@@ -112,20 +108,20 @@ export function renderAccountClaims(
 export function accountSections(
   name: string,
   {iss, exp, nats}: Claims<AccountClaims>,
-  about: Row[] = [],
-  users?: number,
+  extraRows: Row[] = [],
+  userCount?: number,
 ): Section[] {
   const count = (items: (Import | Export)[] = [], kind: string) =>
     items.filter(({type}) => type === kind).length
   const rows: Row[] = [
     ['Name', name],
     ['Issuer', iss],
-    ...about,
+    ...extraRows,
     ['Description', nats.description || undefined],
     ['Tags', nats.tags],
     ['JetStream', hasJetStream(nats.limits)],
     ['Expiry', shownTime(exp || undefined)],
-    ['Users', users],
+    ['Users', userCount],
     ['Revocations', Object.keys(nats.revocations ?? {}).length],
     ['Service Exports', count(nats.exports, 'service')],
     ['Stream Exports', count(nats.exports, 'stream')],
@@ -154,7 +150,7 @@ export function renderUser(user: User): string {
     ['Locale', limits.times_location || undefined],
     ['Bearer Token', limits.bearer_token ?? false],
   ]
-  return configuration(`User ${user.name} (${sub})`, rows, appliedSections(applied))
+  return renderConfiguration(`User ${user.name} (${sub})`, rows, appliedSections(applied))
 }
 
 export const appliedSections = ({effective: limits, usesDefaults}: Applied): Section[] =>
@@ -162,9 +158,9 @@ export const appliedSections = ({effective: limits, usesDefaults}: Applied): Sec
 
 /** Says so if the permissions of a user do not count, because a callout replaces them. */
 export function calloutRow({claims, account}: Pick<User, 'claims' | 'account'>): Row {
-  const {auth_users: services = []} = account.claims.nats.authorization ?? {}
-  const isAsked = services.length > 0 && !services.includes(claims.sub)
-  return ['Auth Callout', isAsked ? 'decides about each login, and its permissions' : undefined]
+  const {auth_users: serviceUsers = []} = account.claims.nats.authorization ?? {}
+  const usesCallout = serviceUsers.length > 0 && !serviceUsers.includes(claims.sub)
+  return ['Auth Callout', usesCallout ? 'decides about each login, and its permissions' : undefined]
 }
 
 export function renderRole({key, role, description, template}: Role, account: Account): string {
@@ -188,7 +184,7 @@ type Options = {
   secrets?: boolean
 }
 
-/** With `secrets`, returns null if the seed is not stored. */
+/** `key` is the seed, or its mask. With `secrets`, returns null if the seed is not stored. */
 function storedKey(publicKey: string, {secrets}: Options) {
   if (!secrets) return {key: MASK}
   const key = findKey(publicKey)

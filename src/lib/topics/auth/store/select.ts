@@ -72,6 +72,7 @@ export function findOne<T>(
   wanted: string | undefined,
   {noun, names, label, hint}: Search<T>,
 ): T {
+  // An item that matches by its first name wins over those that match by their second.
   const matchesByPrecedence = [0, 1].map((at) => items.filter((item) => names(item)[at] === wanted))
   const candidates =
     wanted === undefined ? items : (matchesByPrecedence.find(({length}) => length > 0) ?? [])
@@ -127,6 +128,7 @@ async function findOperator(name?: string): Promise<Operator> {
   const all = listOperators()
   const hint = 'create one: nats auth init NAME, or nats auth operator add NAME'
   const wanted = name ?? selectedOperator()
+  // If the store is empty, the error says so, instead of naming a selected operator.
   if (wanted !== undefined && (name !== undefined || all.length > 0)) {
     return findEntity(all, wanted, 'operator', hint)
   }
@@ -191,7 +193,7 @@ export type SigningKey = {key: string} & Partial<Role>
 export const listSigningKeys = ({claims}: Account): SigningKey[] =>
   (claims.nats.signing_keys ?? []).map((key) => (typeof key === 'string' ? {key} : key))
 
-/** Finds a signing key by the name of its role or by its public key. */
+/** Finds a signing key by its public key, even one without a role, or by the name of its role. */
 export const findRole = (account: Account, wanted?: string): SigningKey =>
   findOne(listSigningKeys(account), wanted, {
     noun: 'role',

@@ -29,7 +29,7 @@ import {extractKey, getSeed} from '../jwt/nkeys.ts'
  *   stores/OPERATOR/OPERATOR.jwt
  *   stores/OPERATOR/accounts/ACCOUNT/ACCOUNT.jwt
  *   stores/OPERATOR/accounts/ACCOUNT/users/USER.jwt
- *   keys/keys/A/BC/ABC….nk                            the seed of each key
+ *   keys/keys/A/BC/ABC….nk                            the seed (private key) of each key
  *   keys/creds/OPERATOR/ACCOUNT/USER.creds            credentials files
  */
 
@@ -93,7 +93,7 @@ function readEntity<C>(name: string, file: string, type: Type): Entity<C> | unde
   return text === undefined ? undefined : {name, file, ...readJwt<C>(text, file, type)}
 }
 
-/** Reads everything in some folders, sorted by name. */
+/** Reads the visible entries whose names have `ending`, sorted. `read` gets a name without it. */
 function readAll<T>(
   folders: string[],
   ending: string,
@@ -157,6 +157,7 @@ export function signerAmong(publicKeys: string[], owner: string): KeyPair {
   })
 }
 
+/** The public keys of an operator that may sign its accounts. */
 export const listAccountSigners = ({claims: {sub, nats}}: Operator): string[] => [
   ...(nats.strict_signing_key_usage ? [] : [sub]),
   ...(nats.signing_keys ?? []),
@@ -195,6 +196,7 @@ export function findPlainSigner(account: Account, preferred?: string): KeyPair {
 export const listRoles = ({claims}: Account): Role[] =>
   (claims.nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [] : [key]))
 
+/** The public keys of an account that may sign its users. */
 export const listUserSigners = (account: Account): string[] => [
   ...listPlainKeys(account),
   ...listRoles(account).map(({key}) => key),
@@ -209,7 +211,10 @@ export const findUserRole = ({claims, account}: UserInAccount) =>
 export const isScoped = ({nats}: User['claims']): boolean =>
   nats.issuer_account !== undefined && nats.subs === undefined && nats.payload === undefined
 
-/** The time (s) until which an account or export revokes the JWTs for a key; -1 if they are not. */
+/**
+ * An account or export revokes the JWTs for a key that were issued up to this time, in seconds
+ * since 1970. It is -1 if there is no revocation for the key or for all keys (`*`).
+ */
 export const revokedUntil = ({nats}: {nats: {revocations?: Revocations}}, user: string): number =>
   maxOfList(
     [user, '*'].map((key) => Number(nats.revocations?.[key] ?? -1)),

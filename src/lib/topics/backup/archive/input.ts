@@ -10,6 +10,7 @@ const EMPTY: Buffer = Buffer.alloc(0)
 /** What is wrong with an archive. The reader adds the file and the last good entry. */
 export class Damage extends Error {}
 
+/** A chunk as it is in the file, not yet decompressed. `offset` is the place of its head. */
 type StoredChunk = {type: number; offset: number; content: Buffer}
 
 type OnRead = (piece: Buffer) => void
@@ -27,9 +28,9 @@ export class ArchiveInput {
   /** The current chunk, which is unread from `at`. */
   data = EMPTY
   at = 0
-  private position = 0
+  private filePosition = 0
   /** The type and length of the next chunk, which are read together with the previous one. */
-  private head = EMPTY
+  private nextHead = EMPTY
   private readonly file: FileHandle
   private readonly onRead: OnRead | undefined
   private readonly allocateStored: Allocate
@@ -53,7 +54,7 @@ export class ArchiveInput {
 
   /** The place in the file of the chunk after the current one. */
   get nextChunkOffset(): number {
-    return this.position - this.head.length
+    return this.filePosition - this.nextHead.length
   }
 
   /** @throws Damage if the file does not begin like S2 */
@@ -61,7 +62,7 @@ export class ArchiveInput {
     const start = await this.readFile(S2_IDENTIFIER.length + CHUNK_HEAD_BYTES)
     if (start.length === 0) throw new Damage('it is empty')
     if (!isStream(start)) throw new Damage('it does not have the header of a stream archive')
-    this.head = start.subarray(S2_IDENTIFIER.length)
+    this.nextHead = start.subarray(S2_IDENTIFIER.length)
   }
 
   take(length: number): Buffer {
@@ -95,10 +96,10 @@ export class ArchiveInput {
     this.take(left)
   }
 
-  /** Whether all data was taken. If not, at least one byte is available afterwards. */
+  /** Whether all data was taken. If not, it reads on until at least one byte is available. */
   async isOver(): Promise<boolean> {
     while (this.available === 0) {
-      if (this.head.length === 0) return true
+      if (this.nextHead.length === 0) return true
       this.unpack(await this.readStoredChunk())
     }
     return false
@@ -109,15 +110,15 @@ export class ArchiveInput {
   }
 
   private async readStoredChunk(): Promise<StoredChunk> {
-    if (this.head.length < CHUNK_HEAD_BYTES) throw new Damage('it is truncated')
+    if (this.nextHead.length < CHUNK_HEAD_BYTES) throw new Damage('it is truncated')
 
-    const offset = this.position - CHUNK_HEAD_BYTES
-    const type = this.head.readUInt8(0)
-    const length = this.head.readUIntLE(1, 3)
+    const offset = this.filePosition - CHUNK_HEAD_BYTES
+    const type = this.nextHead.readUInt8(0)
+    const length = this.nextHead.readUIntLE(1, 3)
     const content = await this.readFile(length + CHUNK_HEAD_BYTES)
     if (content.length < length) throw new Damage('it is truncated')
 
-    this.head = content.subarray(length)
+    this.nextHead = content.subarray(length)
     return {type, offset, content: content.subarray(0, length)}
   }
 
@@ -138,7 +139,7 @@ export class ArchiveInput {
     }
 
     const piece = buffer.subarray(0, size)
-    this.position += size
+    this.filePosition += size
     this.onRead?.(piece)
     return piece
   }

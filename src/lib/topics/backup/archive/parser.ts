@@ -7,10 +7,13 @@ import {type ArchiveEntry, CONSUMER_PREFIX, STATE_NAME, toExact} from './format.
 import {Damage} from './input.ts'
 
 export type RawEntry = {
+  /** For a message, this is its subject. */
   name: string
-  /** Only if the name is not valid UTF-8. */
+  /** The bytes of the name, if they are not valid UTF-8. */
   rawName: Buffer | undefined
+  /** Nanoseconds since 1970. */
   time: bigint
+  /** An entry that is not a message has 0. */
   sequence: Integer
   headers: Buffer
   body: Buffer

@@ -14,10 +14,10 @@ import {
   refuseDash,
 } from '../folder.ts'
 
-/** The archive is touched this often (ms), so that a quiet capture does not seem abandoned. */
+/** The archive is touched this often (ms), so that an idle backup does not seem abandoned. */
 const TOUCH_MS = 60_000
 
-/** @throws CliError (8) unless the folder is missing or empty */
+/** @throws CliError (8) unless the folder is missing or empty, apart from partial files */
 export function checkTarget(folder: string): void {
   refuseDash(folder)
   const found = statIfExists(folder)
@@ -36,7 +36,7 @@ export class PendingFolder {
   /** The descriptor of the archive. */
   readonly file: number
   private readonly folder: string
-  private readonly path: string
+  private readonly partialArchive: string
   private readonly timer: NodeJS.Timeout
   private readonly onExit = () => this.abandon()
   private isOpen = true
@@ -45,12 +45,13 @@ export class PendingFolder {
     checkTarget(folder)
     this.folder = folder
 
-    // An existing folder is kept: it may be a mount point or the working directory.
+    // An existing folder is kept: it may be a mount point or the working directory. The hidden
+    // file lies in it, or else beside the future folder.
     const place = statIfExists(folder) ? join(folder, NEW_ARCHIVE) : resolve(folder)
     makeFolder(dirname(place), 0o700)
     removeAbandoned(place)
-    this.path = partialPath(place)
-    this.file = openSync(this.path, 'wx', 0o600)
+    this.partialArchive = partialPath(place)
+    this.file = openSync(this.partialArchive, 'wx', 0o600)
 
     this.timer = setInterval(() => this.touch(), TOUCH_MS).unref()
     // A signal can end the program without running `finally`.
@@ -71,12 +72,12 @@ export class PendingFolder {
 
   abandon(): void {
     this.close()
-    rmSync(this.path, {force: true})
+    rmSync(this.partialArchive, {force: true})
     process.removeListener('exit', this.onExit)
   }
 
   private createFolder(description: BackupDescription): void {
-    const draft = mkdtempSync(join(dirname(this.path), '.backup-'))
+    const draft = mkdtempSync(join(dirname(this.partialArchive), '.backup-'))
     try {
       this.moveInto(draft, description)
       renameFile(draft, resolve(this.folder))
@@ -88,7 +89,7 @@ export class PendingFolder {
   /** The description comes last: without it, a folder is not a backup. */
   private moveInto(folder: string, description: BackupDescription): void {
     const archive = join(folder, NEW_ARCHIVE)
-    renameFile(this.path, archive)
+    renameFile(this.partialArchive, archive)
     try {
       replaceFile(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`)
     } catch (error) {

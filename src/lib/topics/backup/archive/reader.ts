@@ -104,10 +104,11 @@ async function readHead(input: ArchiveInput): Promise<EntryHead> {
   if (await input.isOver()) throw new Damage('it is truncated (the end mark is missing)')
 
   const data = Buffer.alloc(MAX_HEAD_BYTES)
-  for (let size = 0, numbers = 0; numbers < 5 && size < MAX_HEAD_BYTES; size++) {
+  // A head is five varints, each of which ends with a byte below 0x80.
+  for (let size = 0, varints = 0; varints < 5 && size < MAX_HEAD_BYTES; size++) {
     const byte = (await input.read(1)).readUInt8()
     data[size] = byte
-    if (byte < 0x80) numbers++
+    if (byte < 0x80) varints++
   }
   return decodeHead({data, at: 0})
 }
@@ -130,10 +131,11 @@ function splitEntry({nameBytes, headerBytes, time, sequence}: EntryHead, data: B
   const nameEnd = Number(nameBytes)
   const headersEnd = nameEnd + Number(headerBytes)
   const name = data.toString('utf8', 0, nameEnd)
-  const isExact = !name.includes('\ufffd') || isUtf8(data.subarray(0, nameEnd))
+  // Decoding turns invalid bytes into U+FFFD, but a valid name can contain that character too.
+  const isValidUtf8 = !name.includes('\ufffd') || isUtf8(data.subarray(0, nameEnd))
   return {
     name,
-    rawName: isExact ? undefined : data.subarray(0, nameEnd),
+    rawName: isValidUtf8 ? undefined : data.subarray(0, nameEnd),
     time,
     sequence,
     headers: data.subarray(nameEnd, headersEnd),

@@ -39,7 +39,7 @@ export type FinishOptions = Pick<BackupDescription, 'edit' | 'source'> & {
  */
 export class BackupWriter {
   readonly totals: MessageTotals
-  private consumers = 0
+  private consumerCount = 0
   private readonly config: StreamConfig
   private readonly folder: PendingFolder
   private readonly output: ArchiveOutput
@@ -50,6 +50,7 @@ export class BackupWriter {
     this.config = config
     this.totals = new MessageTotals(config)
     this.folder = new PendingFolder(folder)
+    // This leaves room for the first chunk, whose size does not depend on the state.
     let position = this.encodeStart({}).length
     this.output = new ArchiveOutput((chunk) => {
       writeAt(this.folder.file, chunk, position)
@@ -62,7 +63,7 @@ export class BackupWriter {
 
     const body = Buffer.from(toJson({config, state}))
     this.writeEntry(Buffer.from(CONSUMER_PREFIX + name), {time, sequence: 0, headers: EMPTY, body})
-    this.consumers++
+    this.consumerCount++
   }
 
   /** @throws CliError unless its sequence is higher than the previous one */
@@ -84,7 +85,7 @@ export class BackupWriter {
     source,
   }: FinishOptions = {}): BackupDescription {
     try {
-      const state = this.totals.toState(this.consumers, lastSequence)
+      const state = this.totals.toState(this.consumerCount, lastSequence)
       this.output.end()
       writeAt(this.folder.file, this.encodeStart(state), 0)
 

@@ -39,23 +39,23 @@ export abstract class BackupAccountCommand extends NatsCommand {
     const {args, flags} = await this.parse(BackupAccountCommand)
     const {target} = args
     refuseDash(target)
-    const {check, consumers, 'critical-warnings': critical} = flags
+    const {check, consumers, 'critical-warnings': failsIfUnsupported} = flags
     const api = await this.jetstream()
     const listing = await listReachableStreams(api)
     const unreachable = listUnreachable(listing)
-    const items = listing.items.filter(isOnline)
+    const streams = listing.items.filter(isOnline)
     const failed: FailedStream[] = unreachable.map(([stream, reason]) => ({
       stream,
       reason: `it ${reason}`,
     }))
-    if (items.length + failed.length === 0) throw new NotFoundError('no streams found')
+    if (streams.length + failed.length === 0) throw new NotFoundError('no streams found')
 
-    this.logTotals(target, items)
+    this.logTotals(target, streams)
     await this.changes.confirm('Perform backup?', flags)
 
     const unsupported: FailedStream[] = []
     const redelivering: string[] = []
-    const names = items.map(({config}) => config.name).sort()
+    const names = streams.map(({config}) => config.name).sort()
     const save = async (stream: string, print: Print) => {
       // Names that differ only in case share a folder on some systems. The first name gets it.
       const folderOwner = names.find((name) => fileKey(name) === fileKey(stream))
@@ -79,10 +79,10 @@ export abstract class BackupAccountCommand extends NatsCommand {
     }
 
     // Backups can run concurrently, but their output and results come in the order of the names.
-    const backups = startBackups(items, save)
+    const backups = startBackups(streams, save)
     const outcome = await eachStream(api, names, backups.showAndAwait, (failure, error) => {
       this.log(`Backup of ${failure.stream} failed: ${failure.reason}\n`)
-      if (error instanceof UnsupportedError && !critical) unsupported.push(failure)
+      if (error instanceof UnsupportedError && !failsIfUnsupported) unsupported.push(failure)
       else failed.push(failure)
     }).finally(backups.stop)
 
@@ -94,7 +94,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
     // Without any backup, there may be no folder.
     if (outcome.done.length > 0) {
       this.warnOfOtherFolders(target, [
-        ...items.map(({config}) => config.name),
+        ...streams.map(({config}) => config.name),
         ...unreachable.map(([name]) => name),
       ])
     }
@@ -104,11 +104,11 @@ export abstract class BackupAccountCommand extends NatsCommand {
     throw asError('the backup failed', outcome, result)
   }
 
-  private logTotals(target: string, items: StreamInfo[]): void {
+  private logTotals(target: string, streams: StreamInfo[]): void {
     const total = (of: (info: StreamInfo) => Integer) =>
-      items.reduce((sum, info) => plus(sum, of(info)), 0 as Integer)
+      streams.reduce((sum, info) => plus(sum, of(info)), 0 as Integer)
     this.changes.showOnStdout(`Performing backup of all streams to ${target}\n`)
-    this.changes.showOnStdout(`    Streams: ${formatNumber(items.length)}`)
+    this.changes.showOnStdout(`    Streams: ${formatNumber(streams.length)}`)
     this.changes.showOnStdout(`       Size: ${bytes(total(({state}) => state.bytes))}`)
     this.changes.showOnStdout(
       `  Consumers: ${formatNumber(total(({state}) => state.consumer_count))}\n`,

@@ -45,12 +45,19 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     this.changes.continueIfStdoutCloses()
     const {name, subjects, cluster, tag: tags, replicas, progress} = flags
     const folder = args.file
-    const file =
+    const configFromFile =
       flags.config === undefined
         ? undefined
         : readConfigFile(flags.config, STREAM_FIELDS, this.reporter).config
     const saved = readDescription(folder)
-    const config = overrideConfig(saved.config, {file, name, subjects, cluster, tags, replicas})
+    const config = overrideConfig(saved.config, {
+      file: configFromFile,
+      name,
+      subjects,
+      cluster,
+      tags,
+      replicas,
+    })
     const backup = {...saved, config}
 
     const api = await this.jetstream()
@@ -68,7 +75,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     // The backups beside this one are likely to be restored next.
     const beside = Number(config.num_replicas) > 1 ? readDescriptions(join(folder, '..')) : []
     const others = {saved: beside, existing: account.streams}
-    const advice = await this.reviewCopies([plan], others, flags, () => ['stream', folder])
+    const finalWarning = await this.reviewCopies([plan], others, flags, () => ['stream', folder])
     const announcement = await this.announcePlans(`restore Stream ${config.name}`, [plan], flags)
 
     const {reporter, interrupt: signal} = this
@@ -76,7 +83,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     return this.withWarningsLast(async () => {
       const output = {log, reporter, signal, progress, announcement}
       const info = await restoreWithProgress(api, plan, output)
-      if (advice) reporter.warn(advice)
+      if (finalWarning) reporter.warn(finalWarning)
       const restored = [new RestoredStream(plan, info)]
       const [replaced] = await waitForCluster(api, restored, {signal, reporter}, info)
       if (replaced) throw new ReplacedError(replaced)

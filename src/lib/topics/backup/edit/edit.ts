@@ -14,6 +14,7 @@ import {Selection} from './selection.ts'
 import {EditTarget} from './target.ts'
 import {listEditWarnings} from './warnings.ts'
 
+/** `target` is the new folder, and `version` is the version of this program. */
 export type EditRequest = {target: string; filter: MessageFilter; flags: EditFlags; version: string}
 
 /**
@@ -76,6 +77,7 @@ class EditedCopy {
     const {obfuscator} = target
     const {description, digest} = this.source
     const config = this.createConfig()
+    // With 0, the stream ends at its last kept message.
     const lastSequence = flags.renumber ? 0 : this.lastSequence
 
     target.finish({
@@ -124,7 +126,7 @@ class EditedCopy {
   }
 
   private copyConsumer(consumer: ArchivedConsumer): void {
-    // Their positions are sequences.
+    // The state of a consumer refers to the old sequences.
     if (this.flags.renumber) {
       this.consumers.dropped++
       return

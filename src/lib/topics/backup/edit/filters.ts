@@ -49,6 +49,7 @@ function createTimeTest(flags: EditFlags): Test {
   return ({time}) => time >= after && time < before
 }
 
+/** Returns nanoseconds since 1970, for a time or for a duration before `now`. */
 function parseMoment(flag: string, text: string, now: bigint): bigint {
   const time = parseNanoTime(toRfc3339(text) ?? '')
   if (time !== undefined) return time
@@ -61,7 +62,10 @@ function parseMoment(flag: string, text: string, now: bigint): bigint {
   )
 }
 
-/** Combines a flag, whose values are alternatives, with its exclusion, which wins. */
+/**
+ * A message passes if it matches any value of --NAME (if given), and none of --exclude-NAME.
+ * Returns undefined if neither flag is given.
+ */
 function createTest<T>(
   flags: EditFlags,
   name: 'subject' | 'header' | 'payload-match',
@@ -88,10 +92,11 @@ function parseHeader(flag: string, text: string): Test<HeaderList> {
   const problem = headerProblem(name, value ?? '')
   if (problem) throw new UsageError(`${flag}: ${problem}`, 'write it as NAME or NAME:VALUE')
 
-  const wanted = name.toLowerCase()
+  const wantedName = name.toLowerCase()
   return (headers) =>
     headers.some(
-      ([name, found]) => name.toLowerCase() === wanted && (value === undefined || found === value),
+      ([name, found]) =>
+        name.toLowerCase() === wantedName && (value === undefined || found === value),
     )
 }
 

@@ -13,7 +13,7 @@ export const SECRET_BYTES = 32
 const MAX_FILE_BYTES = 500 * 2 ** 20
 const WRITE_AT_CHARACTERS = 65536
 
-/** `originals` has the text of each hash. */
+/** `secret` is the key of the hashes. `originals` maps each hash to the text that it replaces. */
 export type ObfuscationKeys = {secret: Buffer; originals: Map<string, string>}
 
 /** The key file is next to the folder, so that it is not handed over with the backup. */
@@ -42,13 +42,13 @@ export function readKeyFile(path: string): ObfuscationKeys {
   return {secret, originals}
 }
 
-/** Writes a key file piece by piece: with message IDs, it has an entry for each message. */
+/** Writes a key file piece by piece: if messages have IDs, it has an entry for each message. */
 export class KeyFileWriter {
   private readonly path: string
   private readonly partial: string
   private readonly file: number
   private readonly onExit = () => this.abandon()
-  private pending: string
+  private unwritten: string
   private separator = ''
   private isOpen = true
 
@@ -57,22 +57,22 @@ export class KeyFileWriter {
     removeAbandoned(path)
     this.partial = partialPath(path)
     this.file = openSync(this.partial, 'wx', 0o600)
-    this.pending = `{"version":1,"secret":"${secret.toString('base64')}","map":{`
+    this.unwritten = `{"version":1,"secret":"${secret.toString('base64')}","map":{`
     // A signal can end the program without running `finally`.
     process.once('exit', this.onExit)
   }
 
   add(hash: string, original: string): void {
-    this.pending += `${this.separator}\n${JSON.stringify(hash)}:${JSON.stringify(original)}`
+    this.unwritten += `${this.separator}\n${JSON.stringify(hash)}:${JSON.stringify(original)}`
     this.separator = ','
-    if (this.pending.length < WRITE_AT_CHARACTERS) return
+    if (this.unwritten.length < WRITE_AT_CHARACTERS) return
 
-    writeFileSync(this.file, this.pending)
-    this.pending = ''
+    writeFileSync(this.file, this.unwritten)
+    this.unwritten = ''
   }
 
   finish(): void {
-    writeFileSync(this.file, `${this.pending}\n}}\n`)
+    writeFileSync(this.file, `${this.unwritten}\n}}\n`)
     fsyncSync(this.file)
     this.close()
     renameFile(this.partial, this.path)

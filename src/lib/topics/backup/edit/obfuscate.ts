@@ -18,16 +18,18 @@ const NO_HEADERS = Buffer.from('NATS/1.0\r\n\r\n')
 
 /** Hides the names and data in a backup, and keeps its structure, so that it can be restored. */
 export class Obfuscator {
+  /** The number of bodies that were replaced with as many `0` characters as they had bytes. */
   paddedBodies = 0
   private readonly hasher: TokenHasher
   private readonly isCounter: boolean
-  private zeros = Buffer.alloc(0)
+  private padding = Buffer.alloc(0)
 
   constructor(hasher: TokenHasher, config: StreamConfig) {
     this.hasher = hasher
     this.isCounter = config.allow_msg_counter === true
   }
 
+  /** The number of different hashes, including those of a reused key file. */
   get tokens(): number {
     return this.hasher.size
   }
@@ -91,9 +93,9 @@ export class Obfuscator {
     // The server reads the body of a counter to add to it.
     if (this.isCounter || body.length === 0) return body
 
-    if (this.zeros.length < body.length) this.zeros = Buffer.alloc(body.length, '0')
+    if (this.padding.length < body.length) this.padding = Buffer.alloc(body.length, '0')
     this.paddedBodies++
-    return this.zeros.subarray(0, body.length)
+    return this.padding.subarray(0, body.length)
   }
 
   private hideHeaders(block: Buffer): Buffer {

@@ -34,14 +34,14 @@ export class Selection {
   }
   /** Delete markers of a bucket that a header or payload filter dropped. */
   droppedMarkers = 0
-  /** Chunks of objects that were dropped. */
+  /** Dropped chunks of objects, whose subjects begin with `$O.BUCKET.C.`. */
   droppedChunks = 0
   /** The number and the total length of the subjects that the first pass had to remember. */
   readonly subjectState = {keys: 0, bytes: 0}
   private readonly filter: MessageFilter
   private readonly isBucket: boolean
   private readonly isCompacting: boolean
-  private readonly perSubject: number | undefined
+  private readonly keptPerSubject: number | undefined
   /** For each subject, the messages that pass the filters and are still to come. */
   private readonly remaining = new Map<string, number>()
 
@@ -50,7 +50,7 @@ export class Selection {
     this.filter = filter
     this.isBucket = config.name.startsWith('KV_')
     this.isCompacting = flags['kv-compact'] === true
-    this.perSubject = this.isCompacting ? 1 : flags['last-per-subject']
+    this.keptPerSubject = this.isCompacting ? 1 : flags['last-per-subject']
 
     if (this.isCompacting && !this.isBucket) {
       throw new UsageError(
@@ -61,10 +61,10 @@ export class Selection {
   }
 
   get needsFirstPass(): boolean {
-    return this.perSubject !== undefined
+    return this.keptPerSubject !== undefined
   }
 
-  /** The first pass. */
+  /** Takes a message of the first pass. */
   count(message: ArchivedMessage): void {
     if (this.filter(message)) return
 
@@ -79,7 +79,7 @@ export class Selection {
 
   /** Call it once for each message, in order. */
   keeps(message: ArchivedMessage): boolean {
-    const reason = this.filter(message) ?? this.checkNewest(message)
+    const reason = this.filter(message) ?? this.countDownSubject(message)
     if (!reason) return true
 
     this.dropped[reason]++
@@ -89,14 +89,17 @@ export class Selection {
     return false
   }
 
-  private checkNewest(message: ArchivedMessage): Exclude<keyof DropCounts, FilterKind> | undefined {
-    if (this.perSubject === undefined) return undefined
+  /** Returns the reason to drop the message, or undefined to keep it. */
+  private countDownSubject(
+    message: ArchivedMessage,
+  ): Exclude<keyof DropCounts, FilterKind> | undefined {
+    if (this.keptPerSubject === undefined) return undefined
 
     const subject = getExactSubject(message)
     const newer = (this.remaining.get(subject) ?? 1) - 1
     this.remaining.set(subject, newer)
     if (this.isCompacting) return newer > 0 || isDeleteMarker(message) ? 'kv_compact' : undefined
-    return newer >= this.perSubject ? 'last_per_subject' : undefined
+    return newer >= this.keptPerSubject ? 'last_per_subject' : undefined
   }
 }
 

@@ -25,7 +25,7 @@ export class EditTarget {
   readonly keyPath: string | undefined
   private readonly keyWriter: KeyFileWriter | undefined
 
-  /** @throws CliError (8) if that would replace something */
+  /** @throws CliError (8) if the folder is in use, or another key file would be replaced */
   constructor(folder: string, config: StreamConfig, flags: EditFlags) {
     this.folder = folder
     checkTarget(folder)
@@ -65,13 +65,13 @@ export class EditTarget {
 }
 
 /** A key file is only replaced if it is the one to reuse: the new one has all of its entries. */
-function loadKeys(keyPath: string, earlier: string | undefined): ObfuscationKeys {
+function loadKeys(keyPath: string, reusedPath: string | undefined): ObfuscationKeys {
   const keys: ObfuscationKeys =
-    earlier === undefined
+    reusedPath === undefined
       ? {secret: randomBytes(SECRET_BYTES), originals: new Map()}
-      : readKeyFile(earlier)
+      : readKeyFile(reusedPath)
   if (!existsSync(keyPath)) return keys
-  if (earlier !== undefined && realpathSync(earlier) === realpathSync(keyPath)) return keys
+  if (reusedPath !== undefined && realpathSync(reusedPath) === realpathSync(keyPath)) return keys
 
   throw new CliError(`the key file ${quote(keyPath)} already exists`, {
     exitCode: ExitCode.Conflict,

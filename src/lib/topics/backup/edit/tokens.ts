@@ -12,14 +12,18 @@ const NAME_PREFIX = /^(KV|OBJ)_/
 const MAX_CACHED = 4096
 const MAX_CACHED_LENGTH = 256
 
-const MIN_LENGTH = 16
+const MIN_HASH_LENGTH = 16
 
-/** As long as the text in bytes. The Go client refuses a key file with other hashes. */
+/**
+ * Returns a character for each byte of the text, but at least `MIN_HASH_LENGTH`. The Go client
+ * refuses a key file with other hashes.
+ */
 function computeHash(secret: Buffer, text: Uint8Array): string {
-  const length = Math.max(MIN_LENGTH, text.length)
-  const needed = 5 * Math.ceil(length / 8)
+  const length = Math.max(MIN_HASH_LENGTH, text.length)
+  // Five bytes make eight characters, and each HMAC gives 32 bytes.
+  const neededBytes = 5 * Math.ceil(length / 8)
   const blocks = [createHmac('sha256', secret).update(text).digest()]
-  while (32 * blocks.length < needed) {
+  while (32 * blocks.length < neededBytes) {
     const number = Buffer.alloc(4)
     number.writeUInt32BE(blocks.length)
     blocks.push(
@@ -30,7 +34,7 @@ function computeHash(secret: Buffer, text: Uint8Array): string {
   const bytes = Buffer.concat(blocks)
   let hash = ''
   // Base 32 of JavaScript has the alphabet of base32hex.
-  for (let at = 0; at < needed; at += 5) {
+  for (let at = 0; at < neededBytes; at += 5) {
     hash += bytes.readUIntBE(at, 5).toString(32).padStart(8, '0')
   }
   return hash.slice(0, length)

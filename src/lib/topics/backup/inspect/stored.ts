@@ -18,15 +18,16 @@ export type ReadProgress = {progress: boolean; log: (text: string) => void; sign
 /** A backup folder that a command reads from start to end, once or several times. */
 export class StoredBackup {
   readonly description: BackupDescription
+  /** The path of the archive. */
   readonly path: string
   /** SHA-256 of the archive, after it was read. Only computed if it is needed. */
   digest: Buffer | undefined
   private readonly folder: string
-  private readonly size: number
+  private readonly archiveBytes: number
   private readonly output: ReadProgress
   private readonly needsDigest: boolean
-  private progress: Progress | undefined
-  private done = 0
+  private bar: Progress | undefined
+  private bytesRead = 0
 
   /**
    * @param options.alwaysDigest compute `digest` even if the backup has none to compare with
@@ -46,16 +47,18 @@ export class StoredBackup {
         `its file ${NEW_ARCHIVE} or stream.tar.s2 is missing`,
       )
     }
-    this.size = found.size
+    this.archiveBytes = found.size
   }
 
-  /** @param activity `Validating` */
+  /** With progress on, prints a line that begins with `activity`, and starts the bar. */
   announce(activity: string, passes = 1): void {
     if (!this.output.progress) return
 
     const repeated = passes > 1 ? ` in ${passes} passes` : ''
-    this.output.log(`${activity} backup in ${this.folder} with ${bytes(this.size)}${repeated}\n`)
-    this.progress = new Progress(this.size * passes, 'bytes')
+    this.output.log(
+      `${activity} backup in ${this.folder} with ${bytes(this.archiveBytes)}${repeated}\n`,
+    )
+    this.bar = new Progress(this.archiveBytes * passes, 'bytes')
   }
 
   /**
@@ -70,13 +73,13 @@ export class StoredBackup {
       const result = await read((piece) => {
         this.output.signal.throwIfAborted()
         hash?.update(piece)
-        this.done += piece.length
-        this.progress?.update(this.done)
+        this.bytesRead += piece.length
+        this.bar?.update(this.bytesRead)
       })
       if (hash) this.checkDigest(hash.digest())
       return result
     } finally {
-      this.progress?.finish()
+      this.bar?.finish()
     }
   }
 

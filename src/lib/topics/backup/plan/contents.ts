@@ -9,7 +9,10 @@ import {findExpiry} from './expiry.ts'
 import {LimitCounter} from './limits.ts'
 import type {SourcePosition} from './position.ts'
 
-/** Why a server deletes a message after it has restored it. */
+/**
+ * Why a restored message is lost. Retention removes one that no consumer needs: `failed` if a
+ * consumer has `max_deliver` and so may have given up on it, else `no_interest`.
+ */
 export type DropReason = 'max_age' | 'ttl' | 'failed' | 'no_interest'
 
 /** Finds out which messages and consumers of an archive a server will keep after a restore. */
@@ -19,9 +22,9 @@ export class RestoredContents {
   messages = 0
   readonly savedConsumers: ArchivedConsumer[] = []
   readonly dropped: Record<DropReason, number> = {max_age: 0, ttl: 0, failed: 0, no_interest: 0}
-  /** The messages that are stored, if only for a moment. */
+  /** The unexpired messages, even those that retention removes. */
   readonly stored: LimitCounter
-  /** The sources of this stream, by their keys. */
+  /** This stream's sources, by `toSourceKey`. Set them and `followers` before `add`. */
   readonly sources = new Map<string, SourcePosition>()
   /** The sources of other streams that have this one as their origin. */
   followers: SourcePosition[] = []
@@ -48,7 +51,7 @@ export class RestoredContents {
     checkMessageSize(entry, this.config)
     this.checkPayload(entry)
     this.messages++
-    const reason = findExpiry(entry, this.config, this.now) ?? this.checkRetention(entry)
+    const reason = findExpiry(entry, this.config, this.now) ?? this.findRetentionDrop(entry)
     if (reason) this.dropped[reason]++
     // Limits delete the oldest messages, which include those that are too old.
     if (reason !== 'ttl' && reason !== 'max_age') this.stored.add(entry)
@@ -56,7 +59,7 @@ export class RestoredContents {
     if (reason !== 'ttl') this.addToSourcePositions(entry)
   }
 
-  /** Takes a part of an archive in the older format. */
+  /** Finds source headers in a part of an older archive. */
   addFiles(data: Buffer): void {
     for (const header of findSourceHeaders(data)) {
       const position = this.sources.get(header.key)
@@ -65,8 +68,8 @@ export class RestoredContents {
   }
 
   /**
-   * The number of sequences whose messages the server will not see. If there are more than before
-   * the last copy of a source, later copies may have been deleted.
+   * The number of sequences whose messages the server will not see. A gap after the last message
+   * from a source may hide a later one from that source.
    */
   get gaps(): Integer {
     return this.countGaps(this.state?.last_seq ?? 0)
@@ -99,7 +102,7 @@ export class RestoredContents {
     )
   }
 
-  private checkRetention(message: ArchivedMessage): DropReason | undefined {
+  private findRetentionDrop(message: ArchivedMessage): DropReason | undefined {
     const {retention = 'limits'} = this.config
     if (retention === 'limits') return undefined
 
