@@ -29,12 +29,13 @@ export default class Cheat extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(Cheat)
     const {commands, readFile} = this.wholeProgram
-    const listIds = ({id, hidden, children}: Topic): string[] => [
+    // A node with an id, such as `kv:put`, is a command.
+    const listCommandIds = ({id, hidden, children}: Topic): string[] => [
       ...(id && !hidden ? [id] : []),
-      ...Object.values(children).flatMap(listIds),
+      ...Object.values(children).flatMap(listCommandIds),
     ]
 
-    const sheet = (ids: string[]) =>
+    const renderSheet = (ids: string[]) =>
       ids
         .map((id) => JSON.parse(readFile(`help/${id.replaceAll(':', '/')}.json`)))
         .map((command) => `# ${command.summary}\n${expandExamples(command).join('\n')}\n`)
@@ -42,7 +43,7 @@ export default class Cheat extends NatsCommand {
 
     const idsByTopic = new Map(
       Object.entries(commands.children)
-        .map(([name, topic]) => [name, listIds(topic)] as const)
+        .map(([name, topic]) => [name, listCommandIds(topic)] as const)
         .filter(([, ids]) => ids.length > 0),
     )
     const topics = [...idsByTopic.keys()]
@@ -51,7 +52,7 @@ export default class Cheat extends NatsCommand {
       const folder = flags.save
       const files = [...idsByTopic].map(([topic, ids]) => ({
         path: join(folder, topic),
-        text: sheet(ids),
+        text: renderSheet(ids),
       }))
       const changed = files.filter(
         ({path, text}) => existsSync(path) && readTextIfExists(path) !== text,
@@ -85,7 +86,7 @@ export default class Cheat extends NatsCommand {
       )
     }
 
-    const text = sheet(ids)
+    const text = renderSheet(ids)
     this.log(text.trimEnd())
     return {topic, text}
   }

@@ -19,7 +19,7 @@ import {eventWriter} from '#topics/events/event.ts'
 import {listen, readStoredEvents, selectSources} from '#topics/events/follow.ts'
 
 /** Flags that select events by subject, and so do not work with --stream. */
-const CHOICE = [
+const SUBJECT_FLAGS = [
   'all',
   'js-advisory',
   'js-metric',
@@ -89,7 +89,7 @@ export default class Events extends NatsCommand<Json> {
       {'srv-advisory': 'true'},
     ),
   )
-  static override contradictions = [{stream: CHOICE, short: ['json', 'cloudevent']}]
+  static override contradictions = [{stream: SUBJECT_FLAGS, short: ['json', 'cloudevent']}]
   static override redundantFlags = [
     {flags: ['short'], beside: ['json', 'cloudevent'], why: '--short only shortens text'},
   ]
@@ -100,13 +100,13 @@ export default class Events extends NatsCommand<Json> {
    */
   async run() {
     const {flags} = await this.parse(Events)
-    const {stream, since, subjects = [], 'terminate-at-end': ends} = flags
+    const {stream, since, subjects = [], 'terminate-at-end': stopsAtEnd} = flags
     for (const subject of subjects) checkSubject(subject, '--subjects:', {wildcards: true})
     warnOfUnlikelySubjects(subjects, this.reporter)
 
     if (stream !== undefined) {
       checkName('stream', stream)
-    } else if (since !== undefined || ends) {
+    } else if (since !== undefined || stopsAtEnd) {
       throw new UsageError(
         '--since and --terminate-at-end only work with --stream',
         'add --stream with the stream that stores the events',
@@ -132,7 +132,7 @@ export default class Events extends NatsCommand<Json> {
           })
         : readStoredEvents(
             await this.jetstream(),
-            {stream, since, ends},
+            {stream, since, ends: stopsAtEnd},
             writer,
             interrupt,
             reporter,

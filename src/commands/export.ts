@@ -52,29 +52,35 @@ export default class Export extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(Export)
     const api = await this.jetstream()
-    const {found, all} = await readStored(api, args.names ?? [])
+    const {found, all: allStreamNames} = await readStored(api, args.names ?? [])
     const {output} = flags
     const isFolder =
       output !== undefined &&
       (output.endsWith('/') || (existsSync(output) && statSync(output).isDirectory()))
+    // The keys are relative to --output, so '' stands for that file itself.
     const files = isFolder ? splitIntoFiles(found) : new Map([['', found]])
     const replaced =
       output === undefined ? [] : readReplaced([...files.keys()].map((name) => join(output, name)))
 
     const options = {prefix: api.prefix, findProtection: createProtectionFinder(replaced)}
-    const format = chooseExportFormat(flags.format ?? 'nats', all, this.reporter, options)
+    const format = chooseExportFormat(
+      flags.format ?? 'nats',
+      allStreamNames,
+      this.reporter,
+      options,
+    )
 
     for (const warning of found.flatMap(describeUnknown)) this.warn(warning)
-    const whole = format.describe(found)
+    const wholeExport = format.describe(found)
     if (output === undefined) {
-      this.log(() => whole.toYaml().trimEnd())
-      return whole.content
+      this.log(() => wholeExport.toYaml().trimEnd())
+      return wholeExport.content
     }
 
     const texts = new Map(
       [...files].map(([name, streams]) => [join(output, name), format.describe(streams).toYaml()]),
     )
-    const incomplete = this.warnOfRemoved(replaced, [...texts.values()])
+    const losingSettings = this.warnOfRemoved(replaced, [...texts.values()])
     const edited = replaced.filter(({text}) => !format.isExported(text)).map(({path}) => path)
 
     if (edited.length > 0) {
@@ -82,8 +88,8 @@ export default class Export extends NatsCommand {
         `Replace ${edited.join(', ')} with comments, variables or formatting of its own?`,
         flags,
       )
-    } else if (incomplete.length > 0) {
-      await this.changes.confirm(`Really replace ${incomplete.join(', ')}?`, flags, {
+    } else if (losingSettings.length > 0) {
+      await this.changes.confirm(`Really replace ${losingSettings.join(', ')}?`, flags, {
         kind: 'optional',
       })
     }
@@ -92,7 +98,7 @@ export default class Export extends NatsCommand {
     for (const [path, text] of texts) writeReport(path, text, 0o644)
     this.notice(`Wrote ${describeStored(found)} to ${output}`)
     if (isFolder && !args.names) this.warnOfOtherFiles(output, [...files.keys()])
-    return whole.content
+    return wholeExport.content
   }
 
   /**

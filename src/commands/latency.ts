@@ -39,7 +39,7 @@ export default class Latency extends BenchCommand {
   /** A benchmark result with `receiver`, the server that messages are received from. */
   async run() {
     const {flags} = await this.parse(Latency)
-    const {rate = 1000, duration = 5000, size = 8, histogram} = flags
+    const {rate = 1000, duration: durationMs = 5000, size = 8, histogram} = flags
     const url = flags['server-b']
     if (url === undefined) {
       throw new UsageError(
@@ -58,7 +58,7 @@ export default class Latency extends BenchCommand {
       throw new UsageError('--server-b must name a server')
     }
 
-    const msgs = Math.round((rate * duration) / 1000)
+    const msgs = Math.round((rate * durationMs) / 1000)
     if (msgs < 1) throw new UsageError('--rate and --duration: no messages to send')
 
     const {createInbox} = await import('#topics/subscribe/inbox.ts')

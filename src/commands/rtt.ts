@@ -12,7 +12,7 @@ import {duration} from '#core/output/human.ts'
 import {formatUrl, type Server} from '#core/wire/server.ts'
 
 /** Scripts search for this text. */
-const FAILED = 'Failed to compute rtt for'
+const FAILURE_PREFIX = 'Failed to compute rtt for'
 
 export default class Rtt extends NatsCommand {
   readonly impact = 'reads'
@@ -32,13 +32,14 @@ export default class Rtt extends NatsCommand {
 
     const settings = await this.settings()
 
+    // A server's host name can resolve to several addresses. Each one is measured.
     const servers = settings.server.value
     const result: {url: string; results: AddressResult[]}[] = []
     for (const server of servers) {
       const results: AddressResult[] = []
       const addresses = await resolveAddresses(server, settings)
-      for (const one of addresses) {
-        const measured = await this.measure(one, settings, iterations)
+      for (const address of addresses) {
+        const measured = await this.measure(address, settings, iterations)
         results.push(measured)
         if (results.length === 1) this.log(`${formatUrl(server)}:\n`)
         // With a single address, the error at the end of the command has the cause.
@@ -49,17 +50,21 @@ export default class Rtt extends NatsCommand {
       result.push({url: formatUrl(server), results})
     }
 
-    const silent = result.filter(({results}) => results.every((one) => 'error' in one))
-    if (silent.length === 0) return result
+    const failedServers = result.filter(({results}) =>
+      results.every((measured) => 'error' in measured),
+    )
+    if (failedServers.length === 0) return result
 
-    if (silent.length < servers.length) {
-      const message = `${silent.length} of ${servers.length} servers did not respond`
+    if (failedServers.length < servers.length) {
+      const message = `${failedServers.length} of ${servers.length} servers did not respond`
       throw new CliError(message, {exitCode: ExitCode.Partial, result})
     }
 
     const {message, exitCode, hint} = describeError(this.firstFailure)
     const failure =
-      servers.length > 1 ? 'no server responded' : `${FAILED} ${formatUrl(servers[0]!)}: ${message}`
+      servers.length > 1
+        ? 'no server responded'
+        : `${FAILURE_PREFIX} ${formatUrl(servers[0]!)}: ${message}`
     throw new CliError(failure, {exitCode, hint, result})
   }
 
@@ -88,13 +93,15 @@ export default class Rtt extends NatsCommand {
     const {address} = result
     if ('error' in result) {
       this.log(`   ${address}: failed`)
-      if (withCause) this.inform(`${FAILED} ${address}: ${result.error}`)
+      if (withCause) this.inform(`${FAILURE_PREFIX} ${address}: ${result.error}`)
       return
     }
 
-    const [rtt, min, max, stddev] = [result.rtt, result.min, result.max, result.stddev].map(human)
+    const [rtt, min, max, stddev] = [result.rtt, result.min, result.max, result.stddev].map(
+      formatNanoseconds,
+    )
     this.log(`   ${address}: ${rtt} (min ${min}, max ${max}, stddev ${stddev} of ${iterations})`)
   }
 }
 
-const human = (nanoseconds: number) => duration(nanoseconds / 1e6)
+const formatNanoseconds = (nanoseconds: number) => duration(nanoseconds / 1e6)

@@ -32,7 +32,7 @@ export default class AccountTls extends NatsCommand {
   /** `ocsp.status` is `good`, `revoked`, `unknown`, `not signed by the authority` or `none`. */
   async run() {
     const {flags} = await this.parse(AccountTls)
-    const {'expire-warn': warning = WEEK_MS, pem} = flags
+    const {'expire-warn': warnWithinMs = WEEK_MS, pem} = flags
 
     // Bun never requests the OCSP status, so a revoked certificate would look like one without a
     // status.
@@ -43,8 +43,8 @@ export default class AccountTls extends NatsCommand {
       )
     }
 
-    const shown = getCertificate(await this.connect())
-    if (!shown) {
+    const presented = getCertificate(await this.connect())
+    if (!presented) {
       throw new CliError('the connection does not use TLS', {
         hint: 'connect with a URL that begins with tls://, or with --tlsca',
       })
@@ -52,18 +52,20 @@ export default class AccountTls extends NatsCommand {
 
     const {listCertificateChain} = await import('#core/connection/tls/chain.ts')
     const {describeCertificate, readStaple} = await import('#topics/account/certificates.ts')
-    const chain = listCertificateChain(shown.peer)
+    const chain = listCertificateChain(presented.peer)
     const certificates = chain.map(describeCertificate)
     const expiring = certificates.filter(
-      ({expires}) => warning > 0 && Date.parse(expires) < Date.now() + warning,
+      ({expires}) => warnWithinMs > 0 && Date.parse(expires) < Date.now() + warnWithinMs,
     )
-    const ocsp = flags.ocsp ? ((await readStaple(shown, chain)) ?? {status: 'none'}) : undefined
+    const ocsp = flags.ocsp ? ((await readStaple(presented, chain)) ?? {status: 'none'}) : undefined
 
     this.log('# TLS Verified Chains count: 1\n\n# chain: 1')
     for (const [i, certificate] of certificates.entries()) {
       this.log(`# chain=1 cert=${i + 1} isCA=${certificate.is_ca} Subject="${certificate.subject}"`)
       if (expiring.includes(certificate)) {
-        this.log(`# EXPIRING SOON: within ${goDuration(warning)} of ${goTime(certificate.expires)}`)
+        this.log(
+          `# EXPIRING SOON: within ${goDuration(warnWithinMs)} of ${goTime(certificate.expires)}`,
+        )
       }
       this.log(describe(certificate))
       if (pem) this.log(certificate.pem.trimEnd())
@@ -71,12 +73,13 @@ export default class AccountTls extends NatsCommand {
 
     if (ocsp) this.log(`# OCSP: ${ocsp.status}`)
     const result = {certificates, ocsp}
-    const [first] = expiring
-    if (first) {
-      const name = first.subject || first.dns_names[0] || 'the server'
-      throw new CliError(`the certificate of ${name} expires soon: ${goTime(first.expires)}`, {
-        result,
-      })
+    const [firstExpiring] = expiring
+    if (firstExpiring) {
+      const name = firstExpiring.subject || firstExpiring.dns_names[0] || 'the server'
+      throw new CliError(
+        `the certificate of ${name} expires soon: ${goTime(firstExpiring.expires)}`,
+        {result},
+      )
     }
     if (ocsp?.status === 'revoked') {
       throw new CliError('the certificate of the server is revoked', {result})

@@ -19,7 +19,7 @@ import {
 import {CHECKS, SUITES} from '#topics/diagnosis/audit/checks.ts'
 import {readFacts} from '#topics/diagnosis/audit/facts.ts'
 
-const NAMES = [...CHECKS.map(({code}) => code), ...Object.keys(SUITES)]
+const SKIPPABLE = [...CHECKS.map(({code}) => code), ...Object.keys(SUITES)]
 
 export default class AuditAnalyze extends NatsCommand {
   readonly impact = 'reads'
@@ -41,7 +41,7 @@ export default class AuditAnalyze extends NatsCommand {
     'max-examples': countFlag({default: 5, summary: 'Maximum number of examples for each check'}),
     skip: Flags.string({
       helpValue: 'CODE',
-      options: NAMES,
+      options: SKIPPABLE,
       multiple: true,
       multipleNonGreedy: true,
       summary: 'Skip this check, or this suite of checks (repeatable)',
@@ -59,7 +59,7 @@ export default class AuditAnalyze extends NatsCommand {
   /** The report has the format of the Go client. Also printed with exit codes 9 and 10. */
   async run() {
     const {args, flags} = await this.parse(AuditAnalyze)
-    const {load, save, markdown, 'max-examples': most} = flags
+    const {load, save, markdown, 'max-examples': maxExamples} = flags
     const file = args.archive ?? load
     if (file === undefined || (args.archive && load)) {
       throw new UsageError(
@@ -69,8 +69,8 @@ export default class AuditAnalyze extends NatsCommand {
     }
 
     const analysis = load
-      ? parseAnalysis(readNamedText(load, {absentCode: ExitCode.NotFound}), load, most)
-      : await this.examine(file, flags)
+      ? parseAnalysis(readNamedText(load, {absentCode: ExitCode.NotFound}), load, maxExamples)
+      : await this.analyzeArchive(file, flags)
 
     if (save) {
       if (!isStdout(save) && existsSync(save)) await this.changes.confirm(`Replace ${save}?`, flags)
@@ -89,7 +89,7 @@ export default class AuditAnalyze extends NatsCommand {
     throw new CliError(message, {exitCode: ExitCode.Partial, result: analysis})
   }
 
-  private async examine(
+  private async analyzeArchive(
     path: string,
     {skip = [], verbose, 'max-examples': maxExamples}: Options,
   ): Promise<Analysis> {
@@ -97,10 +97,10 @@ export default class AuditAnalyze extends NatsCommand {
     const facts = await readFacts(archive, archive.metadata)
     if (verbose) {
       const {servers, limits: accounts, streams, leaves} = facts
-      const all = counted(servers.length, 'server')
-      const own = counted(accounts.length, 'account')
+      const serverCount = counted(servers.length, 'server')
+      const accountCount = counted(accounts.length, 'account')
       this.notice(
-        `Read ${all}, ${own}, ${counted(streams.length, 'stream')}, ${counted(leaves.length, 'leaf node')}`,
+        `Read ${serverCount}, ${accountCount}, ${counted(streams.length, 'stream')}, ${counted(leaves.length, 'leaf node')}`,
       )
     }
 

@@ -78,8 +78,9 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     const settings = resolveGatherSettings(flags, namesOfGiven(raw), this.reporter)
     if (flags['write-config'] !== undefined) return this.save(settings, flags['write-config'])
 
-    const {output = `nats-audit-${fileTime(new Date())}.zip`, progress: isShown} = flags
+    const {output = `nats-audit-${fileTime(new Date())}.zip`, progress: showsProgress} = flags
     refuseStdout(output, 'an archive')
+    // This request finds the servers to gather from.
     const {answers, faults} = await collectAnswers(await this.servers(), {
       kind: 'STATSZ',
       select: {cluster: settings.cluster},
@@ -109,15 +110,15 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     const servers = answers.map(({server}) => server)
     this.notice(`Collecting diagnostics from ${counted(servers.length, 'server')}`)
     let progress: Progress | undefined
-    await gather(gathering, servers, interrupt, (done, all) => {
-      progress ??= isShown ? new Progress(all) : undefined
+    await gather(gathering, servers, interrupt, (done, total) => {
+      progress ??= showsProgress ? new Progress(total) : undefined
       progress?.update(done)
     }).finally(() => progress?.finish())
     await addMetadata(gathering, this.config.version)
 
-    const reportReplaced = watchReplacement(output, this.reporter)
+    const reportIfReplaced = watchReplacement(output, this.reporter)
     const size = await archive.finish()
-    reportReplaced()
+    reportIfReplaced()
 
     const status = `Archive created at: ${output} (${counted(size.files, 'file')}, ${bytes(size.bytes)})`
     if (isStdout(output)) this.notice(status)

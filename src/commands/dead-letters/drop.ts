@@ -68,16 +68,16 @@ export default class DeadLettersDrop extends NatsCommand {
     const selection = {...flags, ...args}
     needSelection(selection)
     const decoder = await this.codecs.decoder(flags)
-    const select = selector(selection, decoder, this.reporter, {isStrict: true})
+    const findLetters = selector(selection, decoder, this.reporter, {isStrict: true})
     const api = await this.jetstream()
-    const {stores, read} = await select(api)
+    const {stores, read} = await findLetters(api)
 
     const items: Item[] = []
-    const stuck = new Set<string>()
+    const keptInWorkQueues = new Set<string>()
     for await (const found of read()) {
       const {letter, origin, held} = found
-      if (flags.messages) checkReachable(found)
-      else if (origin?.config.retention === 'workqueue') stuck.add(messageKey(letter))
+      if (flags.messages) checkMessageReachable(found)
+      else if (origin?.config.retention === 'workqueue') keptInWorkQueues.add(messageKey(letter))
       items.push({letter, origin: flags.messages ? origin : undefined, held})
     }
 
@@ -91,9 +91,9 @@ export default class DeadLettersDrop extends NatsCommand {
       return result
     }
 
-    if (stuck.size > 0) {
+    if (keptInWorkQueues.size > 0) {
       this.notice(
-        `Work queues keep ${counted(stuck.size, 'message')} that no consumer receives: add --messages to delete these, too`,
+        `Work queues keep ${counted(keptInWorkQueues.size, 'message')} that no consumer receives: add --messages to delete these, too`,
       )
     }
 
@@ -116,16 +116,16 @@ export default class DeadLettersDrop extends NatsCommand {
 
     const announcement = await this.changes.confirmLoss(change, flags)
     const letterExists = await rereadAfterConfirmation(api, origins, stores)
-    const left = items.filter(({letter}) => letterExists(letter))
+    const remaining = items.filter(({letter}) => letterExists(letter))
 
     this.interruption.grace = GRACE_MS
     const {interrupt} = this
 
     // Messages are deleted first: after a failure, the remaining dead letters show what is left to
     // do. So an error of the first step skips the second, and becomes its error.
-    const messages = await removeMessages(toMessageTargets(left), announcement, interrupt)
+    const messages = await removeMessages(toMessageTargets(remaining), announcement, interrupt)
     const letters = await removeMessages(
-      toLetterTargets(api, left),
+      toLetterTargets(api, remaining),
       announcement,
       interrupt,
       messages.error,
@@ -138,14 +138,14 @@ export default class DeadLettersDrop extends NatsCommand {
     ]
     if (letters.error) throw stoppedAfter(steps, letters.error, result)
 
-    this.changes.logDeletionToStderr(`Deleted ${describe(left)}`)
+    this.changes.logDeletionToStderr(`Deleted ${describe(remaining)}`)
     decoder?.finish(result)
     return result
   }
 }
 
 /** @throws CliError for a message that may still be stored, but cannot be deleted now */
-function checkReachable({letter: {stream, sequence}, problem}: LetterWithMessage): void {
+function checkMessageReachable({letter: {stream, sequence}, problem}: LetterWithMessage): void {
   if (problem === undefined || !mayBeStored(problem)) return
   throw new CliError(`message ${sequence} of ${stream} cannot be deleted: ${problem}`, {
     hint: 'nothing was changed; without --messages, only dead letters are deleted',

@@ -42,8 +42,8 @@ The list does not contain the messages. Work queues and interest streams delete 
     }
 
     const decoder = await this.codecs.decoder(flags)
-    const select = selector({...flags, ...args}, decoder, this.reporter)
-    const selected = await select(await this.jetstream())
+    const findLetters = selector({...flags, ...args}, decoder, this.reporter)
+    const selected = await findLetters(await this.jetstream())
 
     const letters: LetterSummary[] = []
     for await (const found of selected.read()) letters.push(toLetterSummary(found))
@@ -57,6 +57,7 @@ The list does not contain the messages. Work queues and interest streams delete 
         `In a work queue or interest stream, a message that reached the delivery limit and is ${GONE} was probably finished, but acknowledged too late`,
       )
     }
+    // This throws if --decode could not decode some bodies.
     decoder?.finish(letters)
     return letters
   }

@@ -1,3 +1,6 @@
+// A replay publishes a "copy" of each "original", the message that a consumer gave up on. A "store"
+// is a stream that keeps dead letters, and an "origin" is the stream of an original.
+
 import {NatsCommand} from '#core/command.ts'
 import {examples, textFlag, withGroups} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -78,15 +81,15 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     needSelection(selection)
     if (to !== undefined) checkSubject(to, '--to')
     const decoder = await this.codecs.decoder(flags)
-    const select = selector(selection, decoder, this.reporter, {isStrict: true})
+    const findLetters = selector(selection, decoder, this.reporter, {isStrict: true})
 
     const api = await this.jetstream()
-    const selected = await select(api)
+    const selected = await findLetters(api)
     const hasSeveralStores = selected.stores.length > 1
     checkDeletable(selected.stores.map(({config}) => config))
 
-    const read = await readOriginals(selected.read())
-    const {originals, missing} = await recoverPublishedOriginals(api, read, this.reporter)
+    const found = await readOriginals(selected.read())
+    const {originals, missing} = await recoverPublishedOriginals(api, found, this.reporter)
     let plan = await planReplay(api, originals, {all: selected.all, to, reporter: this.reporter})
     if (originals.length + missing.length === 0) {
       const result = toResult(plan, missing)
@@ -100,7 +103,10 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     if (flags['dry-run']) {
       const effect = `publish ${describeReplay(plan, to)}`
       const planned = toResult(plan, missing)
-      const failure = createUnpublishedError(plan, missing, 0, {...planned, dry_run: true})
+      const failure = createUnpublishedError(plan, missing, /* failed */ 0, {
+        ...planned,
+        dry_run: true,
+      })
       if (!failure) return this.changes.preview(effect, planned, isChange)
 
       this.log(`Would ${effect}`)
@@ -108,9 +114,9 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     }
 
     const description = describeReplay(plan, to)
-    const stores = selected.stores.map(({config}) => config.name)
-    const origins = [...originals, ...listDeleted(plan)].map(({config}) => config.name)
-    const streams = [...stores, ...origins, HELD_STREAM]
+    const storeNames = selected.stores.map(({config}) => config.name)
+    const originNames = [...originals, ...listDeleted(plan)].map(({config}) => config.name)
+    const streams = [...storeNames, ...originNames, HELD_STREAM]
     const change = {effect: `publish ${description}`, question: `Publish ${description}?`, streams}
     // Without a change there is nothing to ask, but `performReplay` needs an announcement.
     const announcement = await (isChange
@@ -162,7 +168,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     }
   }
 
-  /** Says what the question would have said. */
+  /** Prints the effects that the confirmation prompt names, for when --force skips it. */
   private announceEffects(plan: Plan, to: string | undefined): void {
     if (plan.otherConsumers.length > 0 && to === undefined) {
       this.notice(`The copies are ${describeOthers(plan, to)}`)
@@ -188,14 +194,14 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
       new Set(originals.map(({origin}) => origin)),
       selected.stores,
     )
-    const left = originals.filter(({letters}) => letters.some(letterExists))
-    const resolved = originals.length - left.length
-    if (resolved > 0) {
-      this.notice(`Skipping ${counted(resolved, 'message')}: replayed or dropped meanwhile`)
+    const remaining = originals.filter(({letters}) => letters.some(letterExists))
+    const goneCount = originals.length - remaining.length
+    if (goneCount > 0) {
+      this.notice(`Skipping ${counted(goneCount, 'message')}: replayed or dropped meanwhile`)
     }
 
     // The first plan has printed the warnings.
-    const plan = await planReplay(api, left, {
+    const plan = await planReplay(api, remaining, {
       all: selected.all.filter(letterExists),
       to,
       reporter: SILENT,

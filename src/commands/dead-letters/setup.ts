@@ -24,8 +24,8 @@ import {covers} from '#core/message/subject.ts'
 import {counted} from '#core/output/human.ts'
 import {describeLosses} from '#topics/dead-letters/losses.ts'
 
-const MONTH = 30 * 86_400 * 1e9
-const SIZE = 64 * 2 ** 20
+const DEFAULT_MAX_AGE_NS = 30 * 86_400 * 1e9
+const DEFAULT_MAX_BYTES = 64 * 2 ** 20
 
 export default class DeadLettersSetup extends NatsCommand {
   readonly impact = 'writes'
@@ -64,7 +64,9 @@ Any other stream with the same subjects works as well, for example one in a file
 
       const missing = findMissingSubjects(stores)
       if (missing.length > 0) {
-        this.notice(`It does not keep all of them. To change that: ${editLine(existing, missing)}`)
+        this.notice(
+          `It does not keep all of them. To change that: ${addSubjectsCommand(existing, missing)}`,
+        )
       }
 
       for (const {config} of stores) {
@@ -83,10 +85,11 @@ Any other stream with the same subjects works as well, for example one in a file
       ...defaultStreamConfig(DEFAULT_STORE),
       description: 'Messages that consumers gave up on',
       subjects: DEAD_LETTER_SUBJECTS,
-      max_age: flags['max-age'] ?? MONTH,
-      max_bytes: flags['max-bytes'] ?? SIZE,
+      max_age: flags['max-age'] ?? DEFAULT_MAX_AGE_NS,
+      max_bytes: flags['max-bytes'] ?? DEFAULT_MAX_BYTES,
       num_replicas: flags.replicas ?? (hasClusterName ? 3 : 1),
     }
+    // `addStream` may change these fields if the server needs other values.
     const open = listUnsetFields({max_bytes: flags['max-bytes'], num_replicas: flags.replicas})
     const {info} = await addStream(this.changes, api, {config, open}, {})
 
@@ -121,7 +124,7 @@ function checkStore(store: StreamInfo): void {
 }
 
 /** The command that adds subjects to a stream. They replace those that they cover. */
-function editLine({config: {name, subjects = []}}: StreamInfo, added: string[]): string {
-  const others = subjects.filter((subject) => !added.some((all) => covers(all, subject)))
+function addSubjectsCommand({config: {name, subjects = []}}: StreamInfo, added: string[]): string {
+  const others = subjects.filter((subject) => !added.some((wider) => covers(wider, subject)))
   return shellLine`nats stream edit ${name} --subjects ${[...others, ...added].join(',')}`
 }

@@ -40,12 +40,13 @@ export default class ErrorsEdit extends NatsCommand {
     const exists = existsSync(args.file)
     const errors = exists ? readErrorCodes(args.file) : []
     const numbers = errors.map(({error_code}) => error_code)
+    // Error numbers start at 10000.
     const number = args.code ?? maxOfList(numbers, 9999) + 1
-    const present = errors.findIndex(({error_code}) => error_code === number)
-    const index = present < 0 ? errors.length : present
-    const known =
+    const foundAt = errors.findIndex(({error_code}) => error_code === number)
+    const index = foundAt < 0 ? errors.length : foundAt
+    const definition =
       errors[index] ?? readErrorCodes(flags.errors).find(({error_code}) => error_code === number)
-    const text = errorToYaml(known ?? {...NO_ERROR, code: 400, error_code: number})
+    const text = errorToYaml(definition ?? {...NO_ERROR, code: 400, error_code: number})
 
     const saved = await editText(
       {file: `${number}.yaml`, text, what: args.file},
@@ -99,6 +100,7 @@ function errorFromYaml(text: string, others: ErrorCode[]): ErrorCode {
   if (!isObject(fields)) throw new CliError('fields must have the form NAME: VALUE')
 
   const error = fitToModel(fields as ErrorCode, NO_ERROR)
+  // The others are included to find a number or constant that is taken.
   const faults = entryFaults([...others, error]).at(-1)!
   if (faults.length > 0) throw new CliError(faults.join(', '))
   return error

@@ -8,7 +8,10 @@ import {
 } from '#topics/server/replica-check.ts'
 import {consumerReplicas, type Replica} from '#topics/server/replicas.ts'
 
-/** Counters are not compared, because they are only exact on the leader. */
+/**
+ * The figures that must be equal on all replicas: stream (S) and consumer (C) sequences. Counters
+ * such as `num_pending` are not compared, because they are only exact on the leader.
+ */
 const COMPARED = {
   delivered_stream_seq: 'Delivered (S)',
   delivered_consumer_seq: 'Delivered (C)',

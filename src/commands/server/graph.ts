@@ -39,17 +39,17 @@ export default class ServerGraph extends NatsCommand {
     needTerminal()
     const servers = await this.servers()
     let server = args.server ?? (await findOnlyServerName(servers))
-    let hasAnswered = true
+    let lastRequestSucceeded = true
 
-    const messages = growth()
-    const requests = growth()
-    const errors = growth()
+    const messageRate = growth()
+    const requestRate = growth()
+    const errorRate = growth()
 
     const sample = async (): Promise<{[caption: string]: number | undefined}> => {
-      if (!hasAnswered) server = await nameAfterOutage(servers, server, args.server)
-      hasAnswered = false
+      if (!lastRequestSucceeded) server = await nameAfterOutage(servers, server, args.server)
+      lastRequestSucceeded = false
       const {data} = await askOne(servers, {kind: 'STATSZ', select: byNameOrId(server)})
-      hasAnswered = true
+      lastRequestSucceeded = true
 
       const {cpu, mem, connections, sent, received, jetstream} = fitToModel(data, STATISTICS)
       const {memory, storage, api} = jetstream.stats
@@ -57,8 +57,8 @@ export default class ServerGraph extends NatsCommand {
       // -j sets --json, which a graph does not support.
       if (flags.jetstream || flags.json) {
         return {
-          'API Requests / second': requests(api.total),
-          'API Errors / second': errors(api.errors),
+          'API Requests / second': requestRate(api.total),
+          'API Errors / second': errorRate(api.errors),
           'File Storage (bytes)': Number(storage),
           'Memory Storage (bytes)': Number(memory),
         }
@@ -68,11 +68,11 @@ export default class ServerGraph extends NatsCommand {
         'CPU %': Number(cpu),
         'Memory (bytes)': Number(mem),
         Connections: Number(connections),
-        'Messages / second': messages(plus(sent.msgs, received.msgs)),
+        'Messages / second': messageRate(plus(sent.msgs, received.msgs)),
       }
     }
 
-    // A cluster does not list a server while it restarts. But an id never comes back.
+    // A missing server may be restarting. It then gets a new id, so waiting for an id is futile.
     await drawPlots(() => `Server Statistics for ${server}`, sample, this.interrupt, {
       waitsIfMissing: !isServerId(args.server ?? ''),
     })

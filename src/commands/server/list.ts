@@ -53,12 +53,12 @@ export default class ServerList extends NatsCommand {
     const {expect} = args
     const servers = await this.servers(flags)
 
-    const found: (ServerRow & {whole?: {server: ServerInfo; statsz: Statsz}})[] = []
+    const found: (ServerRow & {forJson?: {server: ServerInfo; statsz: Statsz}})[] = []
     const read = (answer: ServerResponse) => {
       const {server, data: statsz} = answer
       found.push({
         ...toServerRow(answer),
-        whole: this.jsonOutput ? {server, statsz: statsz as Statsz} : undefined,
+        forJson: this.jsonOutput ? {server, statsz: statsz as Statsz} : undefined,
       })
     }
 
@@ -74,8 +74,8 @@ export default class ServerList extends NatsCommand {
       if (clusters) this.log(styled`\n${clusters}`)
     }
 
-    const isEverywhere = !flags.host && !flags.cluster && !flags.tags
-    if (isEverywhere && expect && serverCount > expect) {
+    const isUnfiltered = !flags.host && !flags.cluster && !flags.tags
+    if (isUnfiltered && expect && serverCount > expect) {
       this.inform(
         `${formatNumber(serverCount)} servers are active, more than the expected ${expect}`,
       )
@@ -83,7 +83,7 @@ export default class ServerList extends NatsCommand {
 
     for (const warning of describeUnchecked(unchecked)) this.inform(warning)
     return requireAllServers(
-      rows.map(({whole}) => whole),
+      rows.map(({forJson}) => forJson),
       faults,
       found.length,
     )

@@ -55,7 +55,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
 
     let count = 0
     let failed = 0
-    for await (const subject of shouldAsk('required') ? asked() : linesOfStdin()) {
+    for await (const subject of shouldAsk('required') ? promptForSubjects() : linesOfStdin()) {
       count++
       let mapped: string | undefined
       try {
@@ -70,6 +70,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
       await outputBusy()
     }
 
+    // Subjects that were typed at the prompt do not make the command fail.
     if (failed === 0 || shouldAsk('required')) return
     const exitCode = failed < count ? ExitCode.Partial : ExitCode.Failed
     throw new CliError(
@@ -81,7 +82,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
   }
 }
 
-async function* asked(): AsyncGenerator<string> {
+async function* promptForSubjects(): AsyncGenerator<string> {
   for (;;) {
     const subject = await askText('Subject to test, empty to end', 'SUBJECT')
     if (subject === '') return

@@ -52,35 +52,36 @@ export default class ServerPing extends NatsCommand {
       }
     }
 
-    const result = pinged.map(({rtts: own, ...server}) => {
-      const times = Object.entries(summarize(own)).map(([name, value]) => [
+    const result = pinged.map(({rtts: serverRtts, ...server}) => {
+      const times = Object.entries(summarize(serverRtts)).map(([name, value]) => [
         name,
         Math.round(value * NS_PER_MS),
       ])
       return {
         ...server,
-        received: own.length,
+        received: serverRtts.length,
         ...(Object.fromEntries(times) as ReturnType<typeof summarize>),
       }
     })
     return requireAllServers(result, [...faults, ...findMissedPings(pinged)])
   }
 
-  /** Pings all servers until a signal, and prints each response. */
+  /** Pings all servers once per round, and prints each response. */
   private async ping({count: rounds, id}: {count: number; id: boolean}, expect?: number) {
     const servers = await this.servers()
-    // A signal is the normal end only of several rounds.
+    // With several rounds, a signal is a normal way to end.
     const interrupt = rounds > 1 ? this.interrupt : undefined
 
     // Exclude the first response: parsing it takes longer before V8 has compiled the code.
     await servers.ask({kind: 'STATSZ', expect: 1}, () => {}).catch(suggestRtt)
-    const known = new Map<string, Pinged>()
+    const pingedById = new Map<string, Pinged>()
     const rtts: number[] = []
-    let missing: AnswerFault[] = []
+    let firstRoundFaults: AnswerFault[] = []
 
     for (let round = 0; round < rounds && !interrupt?.aborted; round++) {
-      const next = performance.now() + ROUND_MS
+      const nextRoundAt = performance.now() + ROUND_MS
       const asked = collectAnswers(servers, {kind: 'STATSZ', expect}).catch((error) => {
+        // After the first round, a timeout counts as a lost ping for each server.
         if (round === 0 || !(error instanceof CliError && error.exitCode === ExitCode.Timeout)) {
           throw error
         }
@@ -91,7 +92,7 @@ export default class ServerPing extends NatsCommand {
       if (!outcome) break
 
       const {answers, faults} = outcome
-      if (round === 0) missing = faults
+      if (round === 0) firstRoundFaults = faults
       for (const {server, rtt} of answers) {
         this.log(
           `${id ? `${server.id} ` : ''}${server.name.padEnd(NAME_WIDTH)} rtt=${goDuration(rtt)}`,
@@ -99,15 +100,15 @@ export default class ServerPing extends NatsCommand {
         rtts.push(rtt)
       }
 
-      addRound(known, answers)
+      addRound(pingedById, answers)
       await outputBusy()
       if (round < rounds - 1) {
-        await delay(Math.max(0, next - performance.now()), this.interrupt).catch(() => {})
+        await delay(Math.max(0, nextRoundAt - performance.now()), this.interrupt).catch(() => {})
       }
     }
 
-    const pinged = [...known.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
-    return {pinged, rtts, faults: missing}
+    const pinged = [...pingedById.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+    return {pinged, rtts, faults: firstRoundFaults}
   }
 }
 
@@ -128,14 +129,14 @@ type Pinged = {
   rtts: number[]
 }
 
-function addRound(known: Map<string, Pinged>, answers: ServerResponse[]): void {
+function addRound(pingedById: Map<string, Pinged>, answers: ServerResponse[]): void {
   for (const {server, rtt} of answers) {
     const {name, id, cluster} = server
-    const pinged = known.get(id) ?? {name, id, cluster, sent: 0, rtts: []}
-    known.set(id, pinged)
+    const pinged = pingedById.get(id) ?? {name, id, cluster, sent: 0, rtts: []}
+    pingedById.set(id, pinged)
     pinged.rtts.push(rtt)
   }
-  for (const pinged of known.values()) pinged.sent++
+  for (const pinged of pingedById.values()) pinged.sent++
 }
 
 function summarize(values: number[]): {min: number; avg: number; p99: number; max: number} {
@@ -161,7 +162,7 @@ function renderPinged(servers: Pinged[]): Span {
   })
 }
 
-/** Servers that stopped responding. */
+/** A fault for each server that missed a ping after its first response. */
 const findMissedPings = (servers: Pinged[]): AnswerFault[] =>
   servers.flatMap(({name, sent, rtts}) =>
     rtts.length < sent

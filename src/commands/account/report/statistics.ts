@@ -5,31 +5,32 @@ import {fitToModel, integerFields} from '#core/system-api/conform.ts'
 import {type Columns, ReportCommand, rowReport, sum, viewFlags} from '#topics/server/report.ts'
 
 const TRAFFIC = integerFields('msgs', 'bytes')
-const STATISTICS = {
+const STATISTICS_MODEL = {
   ...integerFields('conns', 'leafnodes', 'num_subscriptions', 'slow_consumers'),
   sent: TRAFFIC,
   received: TRAFFIC,
 }
 
-/** The usage of one server. */
+/** The account's usage on one server: the first entry of the response, or zeros without one. */
 function toRows({server, data}: ServerResponse) {
-  const [{sent, received, ...own} = fitToModel({}, STATISTICS)] = fitToModel(data.account_statz, [
-    STATISTICS,
-  ])
+  const [{sent, received, ...counts} = fitToModel({}, STATISTICS_MODEL)] = fitToModel(
+    data.account_statz,
+    [STATISTICS_MODEL],
+  )
   const row = {
     server: server.name,
     host: server.host,
     cluster: server.cluster,
     version: server.ver,
     tags: server.tags.join(', '),
-    connections: own.conns,
-    subscriptions: own.num_subscriptions,
-    leafnodes: own.leafnodes,
+    connections: counts.conns,
+    subscriptions: counts.num_subscriptions,
+    leafnodes: counts.leafnodes,
     sent_bytes: sent.bytes,
     sent_msgs: sent.msgs,
     received_bytes: received.bytes,
     received_msgs: received.msgs,
-    slow_consumers: own.slow_consumers,
+    slow_consumers: counts.slow_consumers,
   }
   return [row]
 }

@@ -62,7 +62,7 @@ Permissions are the defaults for users that have none of their own. With --callo
     // --callout-xkey can add a key to this list during the change, which then saves it.
     const newKeys: KeyPair[] = []
     // The user has asked for the access that --clear-permissions grants, so it gets no warning.
-    const clearedKey = flags['clear-permissions'] ? account.claims.sub : undefined
+    const clearedAccountId = flags['clear-permissions'] ? account.claims.sub : undefined
 
     const changed = await changeAccount(
       this.reporter,
@@ -77,7 +77,7 @@ Permissions are the defaults for users that have none of their own. With --callo
         applyCalloutFlags(nats, account, flags, newKeys)
       },
       newKeys,
-      clearedKey,
+      clearedAccountId,
     )
 
     this.log(renderAccount(changed))
@@ -99,6 +99,7 @@ function applyDefaultPermissions(
 ): void {
   const permissions = flags['clear-permissions'] ? {} : {...nats.default_permissions}
   applyPermissionFlags(permissions, splitPermissionFlags(flags))
+  // If there are none before and after, the field stays as it is.
   if (hasPermissions(permissions) || hasPermissions(nats.default_permissions)) {
     nats.default_permissions = permissions
   }

@@ -14,10 +14,10 @@ import {readKey} from '#topics/auth/files.ts'
 import {chooseAccount, chooseOperator, findRole, operatorFlag} from '#topics/auth/store/select.ts'
 import {listOperators} from '#topics/auth/store/store.ts'
 
-/** By default, a server waits two seconds. */
+/** By default, a server waits two seconds for the callout. */
 const COMMAND_TIMEOUT_MS = 1500
 
-type Keys = {issuer?: string; operator?: string; account?: string; key?: string}
+type IssuerFlags = {issuer?: string; operator?: string; account?: string; key?: string}
 
 export default class AuthCalloutServe extends CalloutCommand {
   readonly impact = 'writes'
@@ -64,6 +64,7 @@ export default class AuthCalloutServe extends CalloutCommand {
       xkeys: await loadXkeys(flags.xkey),
       backlog: new Backlog(),
       account,
+      // With --allow-all, the empty grant admits the client to --account.
       decide: async (request) => (argv ? askProgram(argv, request, timeout) : {}),
     }
 
@@ -72,16 +73,16 @@ export default class AuthCalloutServe extends CalloutCommand {
         (login) => this.report(login),
         (error) => this.inform(`Cannot answer a request: ${describeError(error).message}`),
       )
-    const who = argv ? '' : `; every client is admitted to ${account}`
+    const allowAllNote = argv ? '' : `; every client is admitted to ${account}`
     await this.listen(
       [{subject: CALLOUT_SUBJECT, queue: 'callout', receive}],
-      `Listening on ${CALLOUT_SUBJECT}${who}`,
+      `Listening on ${CALLOUT_SUBJECT}${allowAllNote}`,
       (connection) => service.backlog.follow(connection),
     )
   }
 }
 
-async function openIssuer({issuer, operator, account, key}: Keys, reporter: Reporter) {
+async function openIssuer({issuer, operator, account, key}: IssuerFlags, reporter: Reporter) {
   if (issuer !== undefined) return createConfigIssuer(await readKey(issuer))
   if (listOperators().length === 0) {
     throw new UsageError('there is no key to sign with', 'give --issuer, or create an operator')
@@ -91,6 +92,7 @@ async function openIssuer({issuer, operator, account, key}: Keys, reporter: Repo
   }
 
   const target = await chooseAccount(reporter, account, operator)
+  // This throws if the account has no such role.
   if (key !== undefined) findRole(target, key)
   return createOperatorIssuer(target.operator, key)
 }

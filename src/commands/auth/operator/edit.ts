@@ -46,7 +46,7 @@ export default class AuthOperatorEdit extends NatsCommand {
 
     this.log(renderOperator(changed))
     this.changes.logOutcomeLast(`Operator ${operator.name} was updated`)
-    if (isStrict) for (const problem of listRejected(changed)) this.inform(problem)
+    if (isStrict) for (const problem of describeRejected(changed)) this.inform(problem)
     if (isStrict !== undefined || system !== undefined) {
       this.notice(
         `restart the servers with a new configuration: ${shellLine`nats server generate --operator ${operator.name}`}`,
@@ -67,8 +67,8 @@ function findSystemKey(operator: Operator, name: string): string {
   )
 }
 
-/** The accounts and users that an identity key has signed. */
-function listRejected(operator: Operator): string[] {
+/** A message for each account and user that servers reject if signing keys are required. */
+function describeRejected(operator: Operator): string[] {
   const accounts = listAccounts(operator)
   const users = accounts
     .flatMap((account) => listUsers(account))

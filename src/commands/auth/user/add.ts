@@ -27,7 +27,7 @@ import {compareCredentials} from '#topics/auth/show/replaced.ts'
 import {accountArg, findRole, operatorFlag} from '#topics/auth/store/select.ts'
 
 /** The default of the Go client. */
-const MAX_PAYLOAD = 2 ** 20
+const DEFAULT_MAX_PAYLOAD = 2 ** 20
 
 export default class AuthUserAdd extends AccountCommand {
   readonly impact = 'writes'
@@ -69,9 +69,10 @@ export default class AuthUserAdd extends AccountCommand {
       )
     }
     if (flags.credential !== undefined) refuseExisting(flags.credential, flags.force)
-    const asked = signingKey || flags.defaults || hasLimitFlags(flags) ? {} : await askSubjects()
-    const limits = signingKey?.template ? {} : {...NO_LIMITS, payload: MAX_PAYLOAD}
-    if (!signingKey?.template) applyUserFlags(limits, {...flags, ...asked})
+    const promptedFlags =
+      signingKey || flags.defaults || hasLimitFlags(flags) ? {} : await askSubjects()
+    const limits = signingKey?.template ? {} : {...NO_LIMITS, payload: DEFAULT_MAX_PAYLOAD}
+    if (!signingKey?.template) applyUserFlags(limits, {...flags, ...promptedFlags})
 
     const user = await createUser(
       this.reporter,

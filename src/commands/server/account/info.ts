@@ -37,6 +37,7 @@ export default class ServerAccountInfo extends NatsCommand {
   }
 }
 
+// These are models for `fitToModel`: they give the types and defaults of the response fields.
 const DESTINATION = {subject: '', weight: 100, cluster: ''}
 const IMPORT = {
   ...textFields('subject', 'account', 'local_subject', 'type'),
@@ -69,8 +70,9 @@ async function suggestAccount(servers: Servers, name: string) {
 }
 
 /**
- * Returns the response of the first server by name, preferably one with JetStream: others report
- * that the account has none.
+ * Returns the account as one server sees it: the first by name, preferably among those with
+ * JetStream, because the others report that the account has none. `faults` leaves out the servers
+ * that do not know the account.
  */
 async function readAccount(servers: Servers, name: string, select: ServerSelection = {}) {
   const question = {kind: 'ACCOUNTZ', options: {account: name}, select} as const
@@ -144,7 +146,7 @@ function renderAccount({
   )
 }
 
-/** Joins rows with empty lines between them. */
+/** Joins blocks of rows, with an empty line (`null`) between blocks. */
 const joinBlocks = (all: Row[][]): (Row | null)[] =>
   all.flatMap((rows, i) => (i === 0 ? rows : [null, ...rows]))
 

@@ -82,6 +82,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     this.emit({url})
 
     this.interruption.onHangup = () => void exporter.reload()
+    // The exporter runs until a signal other than SIGHUP arrives.
     await new Promise((resolve) => this.interruption.passTo(resolve))
     exporter.stop()
   }

@@ -11,7 +11,7 @@ import {
   readLoadsAndPlan,
 } from '#topics/server/balance.ts'
 
-const TWO_MINUTES = 120_000
+const DEFAULT_DURATION_MS = 120_000
 
 export default class ServerClusterBalance extends NatsCommand {
   readonly impact = 'writes'
@@ -76,12 +76,12 @@ export default class ServerClusterBalance extends NatsCommand {
       await this.changes.confirm(`Really close ${counted(count, 'connection')}?`, flags)
     }
 
-    const time = args.duration ?? TWO_MINUTES
-    if (count > 0) this.notice(`Closing ${counted(count, 'connection')} over ${goDuration(time)}`)
-    const after = count > 0 ? await balanceConnections(balancing, plans, time) : plans
+    const timeMs = args.duration ?? DEFAULT_DURATION_MS
+    if (count > 0) this.notice(`Closing ${counted(count, 'connection')} over ${goDuration(timeMs)}`)
+    const finalPlans = count > 0 ? await balanceConnections(balancing, plans, timeMs) : plans
 
     this.log(`Balanced ${counted(count, 'connection')}`)
-    return requireAllServers({balanced: count, clusters: after.map(toResult)}, faults)
+    return requireAllServers({balanced: count, clusters: finalPlans.map(toResult)}, faults)
   }
 }
 

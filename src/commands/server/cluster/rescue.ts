@@ -48,9 +48,10 @@ export default class ServerClusterRescue extends NatsCommand {
   async run(): Promise<Rescue> {
     const {flags} = await this.parse(ServerClusterRescue)
     const domain = readNamedDomain(await this.settings())
-    const system = await this.servers()
-    const servers = domain === undefined ? system : inDomain(system, domain)
+    const allServers = await this.servers()
+    const servers = domain === undefined ? allServers : inDomain(allServers, domain)
 
+    // A view is what one running server reports about the meta group, which manages JetStream.
     const views = await readSettledViews(servers)
     for (const {server, version} of views.filter((view) => !canBeRescued(view))) {
       this.warn(
@@ -58,16 +59,16 @@ export default class ServerClusterRescue extends NatsCommand {
       )
     }
 
-    const current = findWorkingLeader(views)
-    if (current !== undefined) {
+    const workingLeader = findWorkingLeader(views)
+    if (workingLeader !== undefined) {
       this.log(renderViews(views))
       this.log('Cluster is healthy with a leader, no rescue needed')
-      return {servers: views, needed: false, leader: current}
+      return {servers: views, needed: false, leader: workingLeader}
     }
 
     this.changes.show(renderViews(views), flags)
-    const capable = views.filter(canBeRescued)
-    const quorum = await chooseQuorum(capable, flags)
+    const rescuable = views.filter(canBeRescued)
+    const quorum = await chooseQuorum(rescuable, flags)
     const plan = {servers: views, needed: true, quorum}
     const descriptions = describeRisks(views, quorum)
     const announcement = await this.changes.confirmLoss(
@@ -79,7 +80,7 @@ export default class ServerClusterRescue extends NatsCommand {
       flags,
     )
 
-    const names = capable.map(({server}) => server)
+    const names = rescuable.map(({server}) => server)
     const responses = await requestRescue(await this.jetstream(), {names, quorum}, announcement)
     this.report(responses)
     const result = {...plan, responses}
@@ -116,16 +117,17 @@ async function chooseQuorum(
   flags: {quorum?: number; 'dry-run'?: boolean},
 ): Promise<number> {
   const largest = Math.min(views.length, ...views.map(({quorum}) => quorum))
-  const wanted = `give a number from 1 to ${largest}`
+  const rangeHint = `give a number from 1 to ${largest}`
   if (flags.quorum !== undefined) {
     if (flags.quorum <= largest) return flags.quorum
     throw new UsageError(
       `--quorum: ${flags.quorum} exceeds the number of running servers or the current quorum`,
-      wanted,
+      rangeHint,
     )
   }
   if (flags['dry-run']) return largest
 
-  const check = (text: string) => ((parseQuorum(text) ?? Infinity) <= largest ? undefined : wanted)
+  const check = (text: string) =>
+    (parseQuorum(text) ?? Infinity) <= largest ? undefined : rangeHint
   return Number(await askText('New quorum size', `--quorum ${largest}`, String(largest), check))
 }

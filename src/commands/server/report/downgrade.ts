@@ -6,13 +6,15 @@ import type {ServerResponse} from '#core/system-api/answer.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {type Columns, ReportCommand, rank, reportFlags, reportTable} from '#topics/server/report.ts'
 
-const CONFIG = {metadata: {'_nats.req.level': '0'}}
-const ACCOUNT = {
+const CONFIG_MODEL = {metadata: {'_nats.req.level': '0'}}
+const ACCOUNT_MODEL = {
   name: '',
-  stream_detail: [{name: '', config: CONFIG, consumer_detail: [{name: '', config: CONFIG}]}],
+  stream_detail: [
+    {name: '', config: CONFIG_MODEL, consumer_detail: [{name: '', config: CONFIG_MODEL}]},
+  ],
 }
 
-/** A stream or consumer, with the JetStream API level that its configuration requires. */
+/** A stream (`consumer` is '') or consumer, with the JetStream API level that it requires. */
 type Asset = {account: string; stream: string; consumer: string; level: number}
 
 const COLUMNS: Columns<Asset> = {
@@ -23,8 +25,8 @@ const COLUMNS: Columns<Asset> = {
 }
 
 function readAssets({data}: ServerResponse): Asset[] {
-  const level = ({metadata}: typeof CONFIG) => Number(metadata['_nats.req.level']) || 0
-  return fitToModel(data.account_details, [ACCOUNT]).flatMap(
+  const level = ({metadata}: typeof CONFIG_MODEL) => Number(metadata['_nats.req.level']) || 0
+  return fitToModel(data.account_details, [ACCOUNT_MODEL]).flatMap(
     ({name: account, stream_detail: streams}) =>
       streams.flatMap(({name: stream, config, consumer_detail: consumers}) => [
         {account, stream, consumer: '', level: level(config)},
@@ -100,21 +102,21 @@ export default class ServerReportDowngrade extends ReportCommand {
         shorten: ['consumer', 'stream', 'account'],
       })
       const scope = unchecked.size > 0 ? 'The assets on the checked servers' : 'All assets'
-      const fine = `${scope} are compatible with the specified API level.`
+      const allCompatible = `${scope} are compatible with the specified API level.`
 
       return {
         ...table,
-        text: () => (rows.length > 0 ? table.text() : fine),
+        text: () => (rows.length > 0 ? table.text() : allCompatible),
         result: {api: args.api, assets: rows, ...byKind(rows)},
       }
     })
 
-    const blocking = result!.assets.filter(({level}) => level > args.api).length
-    if (blocking === 0) return result
+    const blockingCount = result!.assets.filter(({level}) => level > args.api).length
+    if (blockingCount === 0) return result
 
     // The Go client prints nothing beside its JSON, and scripts merge stderr into it.
     if (this.jsonOutput && followsGoClient()) throw new Exit(ExitCode.Different, result)
-    const message = `${counted(blocking, 'asset')} cannot run at API level ${args.api}`
+    const message = `${counted(blockingCount, 'asset')} cannot run at API level ${args.api}`
     throw new CliError(message, {exitCode: ExitCode.Different, result})
   }
 }

@@ -16,7 +16,7 @@ import {
 const PROBLEM = textFields('type', 'account', 'stream', 'consumer', 'error')
 const HEALTH = {status: '', status_code: 0, error: '', errors: [PROBLEM]}
 
-/** A server, or a problem on it. */
+/** Each server has a row with its overall error, if any, and then one for each problem. */
 type Row = Record<'server' | 'cluster' | 'domain' | 'status' | 'type' | 'error', string>
 
 const COLUMNS: Columns<Row> = {
@@ -88,10 +88,10 @@ async function reportHealth(
   const servers = rank(answers, {by: 'server', ties: ['cluster'], ...order})
   const rows = servers.flatMap(
     ({server, cluster, domain, status, status_code: code, error, errors}): Row[] => {
-      const own = {server, cluster, domain, status: code ? `${status} (${code})` : status}
+      const serverCells = {server, cluster, domain, status: code ? `${status} (${code})` : status}
       return [
-        {...own, type: '', error},
-        ...errors.map((found) => ({...own, type: found.type, error: found.error})),
+        {...serverCells, type: '', error},
+        ...errors.map((found) => ({...serverCells, type: found.type, error: found.error})),
       ]
     },
   )

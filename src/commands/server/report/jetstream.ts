@@ -53,7 +53,7 @@ export default class ServerReportJetstream extends ReportCommand {
     const {account, leaders, compact, sort, reverse, top, host, cluster, tags} = flags
     const details = {streams: leaders || account !== undefined, consumer: leaders}
     const options = account === undefined ? {accounts: leaders, ...details} : {account, ...details}
-    const isPart = [args.limit, host, cluster, tags].some(Boolean)
+    const selectsSomeServers = [args.limit, host, cluster, tags].some(Boolean)
 
     return this.report(flags, args.limit, async (ask, unchecked) => {
       const state = await askJetStream(ask, options, account)
@@ -77,7 +77,7 @@ export default class ServerReportJetstream extends ReportCommand {
         text: () => join(tables(), '\n\n'),
         csv: table.csv,
         result: {servers, meta: state.groups, ...(leaders ? {leaders: state.leaders} : {})},
-        warnings: isPart
+        warnings: selectsSomeServers
           ? []
           : state.groups.flatMap((group) => quorumWarning(group, unchecked.size > 0)),
       }

@@ -23,8 +23,8 @@ const ROUTE = {
 }
 
 /**
- * A server has several routes to each other server in its cluster. Accounts may have a separate
- * one.
+ * One row per route. A server has several routes to each other server in its cluster, and an
+ * account may have a route of its own.
  */
 const toRows = ({server, data}: ServerResponse) =>
   fitToModel(data.routes, [{}]).map((route) => {

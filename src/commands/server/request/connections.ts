@@ -24,7 +24,8 @@ const SORTS = [
   'reason',
   'rtt',
 ]
-const STATES = {open: 0, closed: 1, all: 2}
+/** The request has the state as a number. */
+const STATE_CODES = {open: 0, closed: 1, all: 2}
 
 export default class ServerRequestConnections extends ServerRequest<Connz> {
   readonly impact = 'reads'
@@ -47,7 +48,7 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
     subscriptions: Flags.boolean({summary: 'Include the subscriptions of each connection'}),
     'filter-cid': sequenceFlag({helpValue: 'CID', summary: 'Only the connection with this id'}),
     'filter-state': Flags.string({
-      options: Object.keys(STATES),
+      options: Object.keys(STATE_CODES),
       summary: 'Only connections in this state (default open)',
     }),
     'filter-user': textOrNoneFlag(
@@ -83,15 +84,17 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
       subscriptions: flags.subscriptions,
       subscriptions_detail: flags.subscriptions,
       cid: flags['filter-cid'],
-      state: state && STATES[state as keyof typeof STATES],
+      state: state && STATE_CODES[state as keyof typeof STATE_CODES],
       user: flags['filter-user'],
       acc: flags['filter-account'],
       filter_subject: flags['filter-subject'],
     }
 
-    const hasAny = ({connections}: {connections?: unknown}) =>
+    const hasConnections = ({connections}: {connections?: unknown}) =>
       Array.isArray(connections) && connections.length > 0
-    const wanted = flags['filter-empty'] ? ({data}: {data: object}) => hasAny(data) : undefined
+    const wanted = flags['filter-empty']
+      ? ({data}: {data: object}) => hasConnections(data)
+      : undefined
     await this.request('CONNZ', flags, {...args, options, wanted})
   }
 }

@@ -28,38 +28,38 @@ const ACCOUNT = {
 type Account = typeof ACCOUNT
 
 /** The accounts with connections to a server, by id. */
-const read = ({data}: ServerResponse) => {
+const readActiveAccounts = ({data}: ServerResponse) => {
   const {account_statz} = fitToModel(data, {account_statz: [ACCOUNT]})
   const used = account_statz.filter(({conns, leafnodes}) => conns > 0 || leafnodes > 0)
   return new Map(used.map((account) => [account.acc, pickModelFields(account, ACCOUNT)]))
 }
 
-/** The activity of an account on all servers. */
+/** An account's activity on all servers. `now` and `before` are a server's last two responses. */
 function toRow(id: string, samples: ServerSample<Map<string, Account>>[]) {
-  const own = samples.flatMap(({now, before, elapsed}) => {
+  const perServer = samples.flatMap(({now, before, elapsed}) => {
     const account = now.get(id)
     return account ? [{now: account, before: before?.get(id), elapsed}] : []
   })
-  const sum = (of: (account: Account) => Integer) => total(own.map(({now}) => of(now)))
+  const sum = (of: (account: Account) => Integer) => total(perServer.map(({now}) => of(now)))
 
   const rate = (field: 'sent' | 'received') => {
-    const known = own.flatMap(
+    const rates = perServer.flatMap(
       ({now, before, elapsed}) => trafficRate(now[field], before?.[field], elapsed) ?? [],
     )
-    return known.length > 0 ? totalTraffic(known) : undefined
+    return rates.length > 0 ? totalTraffic(rates) : undefined
   }
 
   return {
-    name: own[0]!.now.name || id,
+    name: perServer[0]!.now.name || id,
     id,
-    servers: own.length,
+    servers: perServer.length,
     conns: sum(({conns}) => conns),
     leafnodes: sum(({leafnodes}) => leafnodes),
     // Each server counts the subscriptions of its whole cluster.
-    subscriptions: own.map(({now}) => now.num_subscriptions).reduce(maxInteger, 0),
+    subscriptions: perServer.map(({now}) => now.num_subscriptions).reduce(maxInteger, 0),
     slow_consumers: sum(({slow_consumers}) => slow_consumers),
-    sent: totalTraffic(own.map(({now}) => now.sent)),
-    received: totalTraffic(own.map(({now}) => now.received)),
+    sent: totalTraffic(perServer.map(({now}) => now.sent)),
+    received: totalTraffic(perServer.map(({now}) => now.received)),
     sent_per_second: rate('sent'),
     received_per_second: rate('received'),
   }
@@ -101,11 +101,11 @@ export default class ServerWatchAccounts extends WatchCommand<Round> {
   /** One line per refresh. Rates are absent in the first one and after a server has restarted. */
   async run() {
     const {flags} = await this.parse(ServerWatchAccounts)
-    // A server without active accounts would not respond otherwise.
+    // Without `include_unused`, a server that has no active accounts would not respond.
     const poller = new Poller(
       await this.servers({}, 'either'),
       {kind: 'STATZ', options: {include_unused: true}},
-      read,
+      readActiveAccounts,
     )
 
     const next = pollActivity(poller, (samples) => {

@@ -48,8 +48,8 @@ export default class AuthAccountImportsAdd extends AccountCommand {
   async run() {
     const {args, flags} = await this.parse(AuthAccountImportsAdd)
     const token = flags.activation === undefined ? undefined : await readText(flags.activation)
-    const {allowed, importer} = token === undefined ? {} : readActivation(token)
-    const {name = allowed?.name, subject = allowed?.subject} = args
+    const {allowed: tokenImport, importer} = token === undefined ? {} : readActivation(token)
+    const {name = tokenImport?.name, subject = tokenImport?.subject} = args
     if (name === undefined || subject === undefined) {
       const missing = name === undefined ? 'name' : 'subject'
       throw new MissingArgument(
@@ -61,15 +61,16 @@ export default class AuthAccountImportsAdd extends AccountCommand {
     const account = await chooseAccount(this.reporter, args.account ?? importer, flags.operator)
     const {key, source} = findSourceAccount(
       account,
-      flags.source ?? allowed?.account ?? (await askText('Account to import from', '--source')),
+      flags.source ?? tokenImport?.account ?? (await askText('Account to import from', '--source')),
     )
-    // Tokens for several subjects of one export all have its name.
-    const isTaken = account.claims.nats.imports?.some((other) => other.name === name)
+    // Tokens for several subjects of one export all have the export's name. So if the name from
+    // the token is taken, the subject serves as the name.
+    const isNameTaken = account.claims.nats.imports?.some((other) => other.name === name)
     const wanted: Import = {
-      name: args.name === undefined && isTaken ? subject : name,
+      name: args.name === undefined && isNameTaken ? subject : name,
       subject,
       account: key,
-      type: flags.service ? 'service' : (allowed?.type ?? 'stream'),
+      type: flags.service ? 'service' : (tokenImport?.type ?? 'stream'),
     }
     applyImportFlags(wanted, flags)
     checkSubject(subject, 'SUBJECT', {wildcards: true})

@@ -68,7 +68,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
       template: {...NO_LIMITS},
       ...(flags.description === undefined ? {} : {description: flags.description}),
     }
-    applyUserFlags(role.template, flags, true)
+    applyUserFlags(role.template, flags, /* isRole */ true)
 
     await changeAccount(
       this.reporter,

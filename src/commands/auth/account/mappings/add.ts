@@ -41,7 +41,9 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountMappingsAdd)
     const added =
-      flags.config === undefined ? await readMapping(args) : await readMappings(flags.config)
+      flags.config === undefined
+        ? await mappingFromArgs(args)
+        : await mappingsFromFile(flags.config)
 
     const {claims} = await changeAccount(this.reporter, account, ({nats}) => {
       for (const [source, targets] of Object.entries(added)) {
@@ -56,9 +58,10 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
   }
 }
 
-const readMappings = async (file: string) => parseMappings(await readText(file), shownFile(file))
+const mappingsFromFile = async (file: string) =>
+  parseMappings(await readText(file), shownFile(file))
 
-async function readMapping(args: {
+async function mappingFromArgs(args: {
   source?: string
   target?: string
   weight?: string

@@ -16,9 +16,9 @@ import {fitToModel} from '#core/system-api/conform.ts'
 import {interval, nameApiRequest, RequestCounts, WatchCommand} from '#topics/server/watch.ts'
 
 /** In the system account, JetStream receives the requests of all accounts on these subjects. */
-const REQUESTS = '$JS.API.>'
+const API_SUBJECTS = '$JS.API.>'
 /** The header with the client of a request. */
-const CLIENT = 'Nats-Request-Info'
+const CLIENT_HEADER = 'Nats-Request-Info'
 
 type Round = {time: string; requests: ReturnType<RequestCounts['list']>}
 
@@ -51,27 +51,27 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
   /** One line per refresh. */
   async run() {
     const {flags} = await this.parse(ServerWatchApiRequests)
-    const {account, top, rate = 60_000, reverse} = flags
-    if (rate === 0) throw new UsageError('--rate must be greater than 0')
+    const {account, top, rate: windowMs = 60_000, reverse} = flags
+    if (windowMs === 0) throw new UsageError('--rate must be greater than 0')
 
-    // Fails outside the system account.
+    // The request is sent so that the command fails outside the system account.
     const servers = await this.servers()
     await servers.ask({kind: 'STATSZ', expect: 1}, () => {})
-    const wanted = account && (await resolveAccountId(servers, account))
+    const wantedAccountId = account && (await resolveAccountId(servers, account))
 
-    const counts = new RequestCounts(rate)
+    const counts = new RequestCounts(windowMs)
     const naming = {consumers: flags['record-consumer'], compact: flags.compact}
     const nc = await this.connect()
     let failure: Error | undefined
 
-    nc.subscribe(REQUESTS, {
+    nc.subscribe(API_SUBJECTS, {
       callback: (error, message) => {
         if (error) {
           failure = error
           return
         }
         const owner = readAccount(message)
-        if (wanted && owner !== wanted) return
+        if (wantedAccountId && owner !== wantedAccountId) return
         counts.add({account: owner, request: nameApiRequest(message.subject, naming)})
       },
     })
@@ -86,7 +86,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
 
     const draw = ({requests}: Round) => {
       if (requests.length === 0) return 'Waiting for requests...'
-      const title = `Top ${requests.length} JetStream API requests in ${goDuration(rate)} at ${dateTime(new Date())}`
+      const title = `Top ${requests.length} JetStream API requests in ${goDuration(windowMs)} at ${dateTime(new Date())}`
       const rows = requests.map((row) => [row.account, row.request, formatNumber(row.requests)])
       return renderTable(title, ['Account', 'Request', 'Requests'], rows, {
         shorten: ['Request', 'Account'],
@@ -99,4 +99,4 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
 
 /** The account of a request, or '' if unknown. */
 const readAccount = ({headers}: Msg): string =>
-  fitToModel(tryJson(headers?.get(CLIENT) ?? ''), {acc: ''}).acc
+  fitToModel(tryJson(headers?.get(CLIENT_HEADER) ?? ''), {acc: ''}).acc
