@@ -25,7 +25,7 @@ const isCrash = ({code}: ServerExit): boolean => code !== 0 && code !== 1
 /** Restarts a server when it ends, on the same ports and with the same data. */
 export class Supervisor {
   readonly name: string
-  /** Resolves to the reason when the server has ended and is not restarted, unless by `stop`. */
+  /** Resolves to the reason when the server stays down. It stays pending if `stop` ends it. */
   readonly ended: Promise<string>
   /** Called when `pid` has changed. */
   onChange: (() => void) | undefined
@@ -35,7 +35,10 @@ export class Supervisor {
   private readonly reporter: Reporter
   private readonly stopping = new AbortController()
   private readonly watching: Promise<string | undefined>
-  /** Exists while the server is down, when nothing else would remove its temporary files. */
+  /**
+   * Removes the temporary files if this process exits while the server is down. It is set during
+   * that time, so it also tells whether the server is down.
+   */
   private folderGuard: {release(): void} | undefined
   private failedStarts = 0
 
@@ -69,26 +72,26 @@ export class Supervisor {
   /** @returns why the server stays down; undefined after `stop` */
   private async watch(): Promise<string | undefined> {
     const {signal} = this.stopping
-    let restarted = -Infinity
+    let restartedAt = -Infinity
     while (!signal.aborted) {
-      const how = await this.server.ended
+      const howItEnded = await this.server.ended
       if (signal.aborted) break
       this.folderGuard = cleanUpAtExit({folder: this.server.folder})
       this.onChange?.()
 
       const exit = this.server.exit()
-      const reason = `${this.name} ${how}`
+      const reason = `${this.name} ${howItEnded}`
       if (this.policy.when === 'never') return reason
       if (this.policy.when === 'crashed' && !isCrash(exit)) return reason
 
       // Users may kill a server as often as they like.
       const isFault = isCrash(exit) && exit.signal !== 'SIGKILL'
-      const isEarly = performance.now() - restarted < MIN_UPTIME_MS
+      const isEarly = performance.now() - restartedAt < MIN_UPTIME_MS
       this.failedStarts = isFault && isEarly ? this.failedStarts + 1 : 0
 
       const failure = await this.restart(reason)
       if (failure) return failure
-      restarted = performance.now()
+      restartedAt = performance.now()
     }
     return undefined
   }

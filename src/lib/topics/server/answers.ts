@@ -11,6 +11,7 @@ import type {ServerInfo} from '#core/system-api/answer.ts'
 /** The response of one server. */
 export type ServerAnswer<Data> = {server: ServerInfo; data: Data}
 
+// These are short for fields of one type: `Texts<'ip' | 'name'>` is `{ip: string; name: string}`.
 type Numbers<Names extends string> = Record<Names, Integer>
 type Texts<Names extends string> = Record<Names, string>
 type Switches<Names extends string> = Record<Names, boolean>
@@ -108,6 +109,7 @@ export type Accountz = Sender & {
   account_detail?: Account
 }
 
+// An account in the report of a gateway: how its interest in subjects is tracked.
 type Interest = Texts<'name' | 'interest_mode'> &
   Partial<Numbers<'no_interest_count' | 'interest_only_threshold' | 'num_subs' | 'num_queue_subs'>>
 type Gateway = {configured: boolean; connection?: Connection; accounts?: Interest[]}

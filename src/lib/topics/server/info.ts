@@ -11,6 +11,7 @@ import {type Row, renderRecord, type Section} from '#core/output/layout/record.t
 import type {ServerInfo} from '#core/system-api/answer.ts'
 import {fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 
+/** The model of VARZ. `tls_timeout` is in seconds, other numeric durations in nanoseconds. */
 const VARIABLES = {
   ...textFields(
     'version',

@@ -7,7 +7,7 @@ import type {ServerResponse} from '#core/system-api/answer.ts'
 import {integerFields, pickModelFields} from '#core/system-api/conform.ts'
 import {type Columns, formatDistinctCount, rank, reportTable, sum} from './report.ts'
 
-const FIGURES = {
+const STATSZ_MODEL = {
   ...integerFields('mem', 'connections', 'subscriptions', 'slow_consumers'),
   start: '',
   cpu: 0,
@@ -42,7 +42,7 @@ export type ServerRow = {
 }
 
 export function toServerRow({server, data, rtt}: ServerResponse): ServerRow {
-  const {start, routes, gateways, ...figures} = pickModelFields(data, FIGURES)
+  const {start, routes, gateways, ...figures} = pickModelFields(data, STATSZ_MODEL)
   const {name, id, cluster, host, ver, jetstream, domain, time} = server
   return {
     name,
@@ -88,6 +88,7 @@ export function orderServers<R extends ServerRow>(
 ): R[] {
   const by = ORDERS[order]!
   const isText = by === 'name' || by === 'cluster'
+  // `rank` ascends by default, so it must reverse numbers, or texts if the caller reverses.
   return rank(servers, {by, ties: ['name', 'id'], reverse: isText === reverse})
 }
 
@@ -137,7 +138,7 @@ export function renderServers(servers: ServerRow[], compact: boolean): Text {
   }).text()
 }
 
-/** `n1.east.example.net` becomes `n1`; an address is kept. */
+/** `n1.east.example.net` becomes `n1`; an IPv4 or IPv6 address is kept. */
 const shortHost = (host: string) => (/^[\d.]+$|:/.test(host) ? host : host.replace(/\..*/, ''))
 
 /** The clusters of these servers; undefined without clusters. */
@@ -164,6 +165,7 @@ export function renderClusters(servers: ServerRow[]): Span | undefined {
 /** The servers as CSV: memory in bytes, uptime in seconds, round trip time in milliseconds. */
 export const serversCsv = (servers: ServerRow[]): string =>
   renderCsv(
+    // A column is a title, or a pair of title and format.
     Object.values(COLUMNS).map((column) => [column].flat()[0] as string),
     servers
       .map((server) => ({

@@ -1,3 +1,6 @@
+// Each server that stores a stream or consumer has a replica of it. In a cluster, these servers
+// form a Raft group, which elects a leader.
+
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {serverHas} from '#core/base/server-versions.ts'
 import type {ServerResponse} from '#core/system-api/answer.ts'
@@ -43,6 +46,7 @@ export type ReplicaReport<R extends Replica = Replica> = {
   mayBeStale?: boolean
 }
 
+// These are models of the parts of a JSZ response, for `fitToModel`.
 const PEER = {name: '', current: false, offline: false}
 const GROUP = {name: '', leader: '', raft_group: '', replicas: [PEER]}
 const SEQUENCES = integerFields('stream_seq', 'consumer_seq')
@@ -63,13 +67,13 @@ export const ALL_REPLICAS = {accounts: true, streams: true, consumer: true, raft
 const hasGroup = ({cluster, stream_raft_group}: typeof STREAM): boolean =>
   Boolean(stream_raft_group || cluster.raft_group) || cluster.replicas.length > 0
 
-const streamsIn = ({server, data}: ServerResponse) =>
+const listStreams = ({server, data}: ServerResponse) =>
   fitToModel(data.account_details, [ACCOUNT]).flatMap(
     ({name: account, id: account_id, stream_detail}) =>
       stream_detail.map((stream) => ({
         stream,
         scope: data.meta_cluster || hasGroup(stream) ? server.domain : server.id,
-        place: {
+        location: {
           domain: server.domain || undefined,
           account,
           account_id,
@@ -89,18 +93,18 @@ const readFigures = (state: {[figure: string]: unknown}, ...names: string[]) =>
   Object.fromEntries(names.map((name) => [name, integerOrZero(state[name])]))
 
 export const streamReplicas = (answer: ServerResponse): ReplicaReport[] =>
-  streamsIn(answer).map(({stream, scope, place}) => {
+  listStreams(answer).map(({stream, scope, location}) => {
     const state = {
       ...readFigures(stream.state, 'messages', 'bytes', 'num_subjects', 'num_deleted'),
       ...readFigures(stream.state, 'consumer_count', 'first_seq', 'last_seq'),
     }
     const replica = {
-      ...place,
+      ...location,
       raft_group: stream.stream_raft_group || stream.cluster.raft_group,
-      ...readGroup(stream.cluster, place.server),
+      ...readGroup(stream.cluster, location.server),
       state,
     }
-    const figures = {...state, consumer_count: countSharedConsumers(stream, place.server)}
+    const figures = {...state, consumer_count: countSharedConsumers(stream, location.server)}
     // A stream that never had a message begins at 0 or 1, depending on restarts.
     return {
       replica,
@@ -110,7 +114,10 @@ export const streamReplicas = (answer: ServerResponse): ReplicaReport[] =>
     }
   })
 
-/** Consumers with fewer replicas, like those of watchers and mirrors, are only on some servers. */
+/**
+ * Counts the consumers that have at least as many replicas as their stream. Those with fewer, like
+ * those of watchers and mirrors, are only on some servers.
+ */
 function countSharedConsumers({cluster, consumer_detail}: typeof STREAM, server: string): number {
   const countOthers = ({replicas}: typeof GROUP) =>
     replicas.filter(({name}) => name !== server).length
@@ -122,7 +129,7 @@ function countSharedConsumers({cluster, consumer_detail}: typeof STREAM, server:
 export const consumerReplicas = (
   answer: ServerResponse,
 ): ReplicaReport<Replica & {stream_leader: string}>[] =>
-  streamsIn(answer).flatMap(({stream, scope, place}) =>
+  listStreams(answer).flatMap(({stream, scope, location}) =>
     stream.consumer_detail.map((consumer) => {
       const figures = {
         delivered_stream_seq: consumer.delivered.stream_seq,
@@ -131,13 +138,13 @@ export const consumerReplicas = (
         ack_floor_consumer_seq: consumer.ack_floor.consumer_seq,
       }
       const replica = {
-        ...place,
+        ...location,
         consumer: consumer.name,
         raft_group:
           stream.consumer_raft_groups.find(({name}) => name === consumer.name)?.raft_group ||
           consumer.cluster.raft_group,
-        ...readGroup(consumer.cluster, place.server),
-        stream_leader: readGroup(stream.cluster, place.server).leader,
+        ...readGroup(consumer.cluster, location.server),
+        stream_leader: readGroup(stream.cluster, location.server).leader,
         state: {
           ...figures,
           ...readFigures(
@@ -152,7 +159,8 @@ export const consumerReplicas = (
       }
       // A follower on server 2.9 reports the position that it had when it started or last led.
       const mayBeStale =
-        replica.leader !== place.server && !serverHas(answer.server.ver, 'followersReportPosition')
+        replica.leader !== location.server &&
+        !serverHas(answer.server.ver, 'followersReportPosition')
       const unreliableFigures = listUnreliableFigures(consumer, stream)
       return {replica, scope, figures, unreliableFigures, mayBeStale}
     }),
@@ -168,7 +176,7 @@ function listUnreliableFigures({delivered}: typeof CONSUMER, {state}: typeof STR
   return delivered.consumer_seq === 0 ? ['delivered_stream_seq'] : []
 }
 
-/** A problem of the whole server has no names. */
+/** A name is '' if the problem is wider: one of the whole server has no names at all. */
 const PROBLEM = textFields('account', 'stream', 'consumer', 'error')
 const HEALTH = {error: '', errors: [PROBLEM]}
 

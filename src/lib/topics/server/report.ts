@@ -37,7 +37,7 @@ export const reportArgs = {
   limit: countArg({description: 'Stop after responses from this many servers (default: all)'}),
 }
 
-/** Values of --sort for the fields of many rows. */
+/** Maps values of --sort to the traffic counters that the rows of several reports have. */
 export const TRAFFIC_SORTS = {
   'in-bytes': 'in_bytes',
   'out-bytes': 'out_bytes',
@@ -76,6 +76,7 @@ export abstract class ReportCommand extends NatsCommand {
   /**
    * Prints a report: once, or repeatedly with --watch.
    *
+   * @param limit a request ends after responses from this many servers; 0 or undefined for all
    * @param create its `unchecked` has the servers that --monitor has left out of requests so far
    * @throws CliError if some servers (9) or all of them are missing
    */
@@ -86,7 +87,7 @@ export abstract class ReportCommand extends NatsCommand {
   ) {
     const servers = await this.servers(flags, this.askedAs)
     // `notes` is for --watch, which shows missing servers with the warnings instead of failing.
-    const round = async () => {
+    const createOnce = async () => {
       const faults: AnswerFault[] = []
       const unchecked = new Set<string>()
       const ask: AskForReport = async (kind, options, read) => {
@@ -110,7 +111,7 @@ export abstract class ReportCommand extends NatsCommand {
     }
 
     if (flags.watch !== undefined) {
-      await watchReport(round, {
+      await watchReport(createOnce, {
         interval: flags.watch,
         interrupt: this.interrupt,
         json: this.jsonOutput,
@@ -119,7 +120,8 @@ export abstract class ReportCommand extends NatsCommand {
       return undefined
     }
 
-    const {text, csv, result, faults, warnings, hasNoConnections} = await round()
+    const {text, csv, result, faults, warnings, hasNoConnections} = await createOnce()
+    // `log` adds the final line break again.
     if (flags.csv) this.log(csv().slice(0, -1))
     else this.log(text)
 
@@ -133,8 +135,8 @@ type CsvValue = Integer | string | boolean
 type Field<R> = keyof R & string
 
 /**
- * The titles of columns by their fields, with a format unless they contain texts or counts. CSV has
- * the names of fields and raw values.
+ * A column for each field of a row: `{name: 'Name', mem: ['Memory', bytes]}`. Texts and counts need
+ * no format. CSV has the names of the fields and raw values instead.
  */
 export type Columns<R> = {
   [F in Field<R>]?:
@@ -318,15 +320,16 @@ export abstract class UsageReport extends ReportCommand {
       const {reverse, top} = flags
       const rows = rank(servers, {by: 'value', ties: ['server'], reverse, top})
       const max = maxOfList(rows.map(({value}) => value))
-      const width = maxOfList(rows.map(({server}) => textWidth(server)))
+      const nameWidth = maxOfList(rows.map(({server}) => textWidth(server)))
       const bars = rows.map(({server, value}) => {
         const length = max > 0 ? Math.round((MAX_BAR_WIDTH * value) / max) : 0
-        return `  ${pad(server, width, true)}: ${'█'.repeat(length) || '▏'} (${show(value)})`
+        return `  ${pad(server, nameWidth, true)}: ${'█'.repeat(length) || '▏'} (${show(value)})`
       })
       const csvRows = rows.map(({server, value}) => ({server, [field]: value}))
 
       return {
         text: () => [`${title}\n`, ...bars].join('\n'),
+        // CSV does not use the titles.
         csv: reportTable<{[field: string]: string | number}>(
           title,
           {server: 'Server', [field]: ''},

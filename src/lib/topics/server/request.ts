@@ -32,15 +32,15 @@ export const pagedFlags = {
   ...sourceFlags,
 }
 
-const unused = {
+const ignoredFlag = {
   hidden: true,
   summary: 'Accepted for compatibility, without effect: these responses have no pages',
 }
 /** For all other responses. */
 export const serverRequestFlags = {
   ...pagedFlags,
-  limit: countFlag(unused),
-  offset: countFlag(unused),
+  limit: countFlag(ignoredFlag),
+  offset: countFlag(ignoredFlag),
 }
 
 export type RequestFlags = FlagValues<typeof pagedFlags>
@@ -60,6 +60,7 @@ export function warnOfPages({limit, offset}: RequestFlags, reporter: Reporter): 
 
 type Request = {
   options?: object
+  /** The number of servers whose responses are printed; 0 or undefined for all. */
   wait?: number
   /** Selects the responses to print. */
   wanted?: (answer: ServerResponse) => boolean
@@ -67,6 +68,7 @@ type Request = {
 
 /** Base of the commands of `server request`, which print the response of each server. */
 export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>> {
+  // The Go client exits with 0 in these cases.
   static override goClient: GoCompatibility = {successes: [ExitCode.Partial, ExitCode.NotFound]}
 
   /** Prints each response unchanged, on one line, as it arrives. */
@@ -102,6 +104,7 @@ export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>
       write(`${text.includes('\n') ? toJson(parseJson(text)) : text}\n`)
     })
     for (const warning of describeUnchecked(unchecked)) this.inform(warning)
+    // The responses are printed already, so the error carries no result.
     requireAllServers(undefined, faults, printed.size)
   }
 }

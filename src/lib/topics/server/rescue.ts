@@ -1,3 +1,6 @@
+// The JetStream servers of a cluster form the meta group, which needs a quorum of them to elect a
+// leader. A rescue lowers the quorum, so that the remaining servers can elect one.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {poll} from '#core/base/retry.ts'
 import {serverHas, sortVersions} from '#core/base/server-versions.ts'
@@ -94,7 +97,8 @@ function pollViews(
 }
 
 /**
- * The views once there is a working leader, or no server names one. Until then they refuse a rescue.
+ * Waits until there is a working leader or no server names one, and returns the views. Until then,
+ * the servers refuse a rescue.
  *
  * @throws CliError (6) if that takes too long; as readViews
  */

@@ -20,7 +20,7 @@ type Files = Record<string, string>
 
 type Template = {
   summary: string
-  /** The suffix of each server's name. */
+  /** An entry for each server to create: the suffix of its name. */
   servers: [string, ...string[]]
   create(servers: TemplateServers, choices: TemplateChoices): Promise<Files>
 }
@@ -47,6 +47,7 @@ export const templates: Record<TemplateName, Template> = {
     async create(servers, choices) {
       const {accounts, contexts} = await createAccounts(servers.map(formatUrl).join(','), choices)
       const login = {user: 'route', password: generatePassword()}
+      // The port for routes is 2000 above the one for clients: 6222 for 4222.
       const routes = servers.map(
         ({host, port}) => `"nats://${login.user}:${login.password}@${host}:${port + 2000}"`,
       )
@@ -72,8 +73,9 @@ export const templates: Record<TemplateName, Template> = {
     async create([hub, leaf], choices) {
       if (!leaf) throw new Error('the template leafnode needs two servers')
 
-      const {accounts, contexts, context} = await createAccounts(formatUrl(leaf), choices)
+      const {accounts, contexts, contextText} = await createAccounts(formatUrl(leaf), choices)
       const password = generatePassword()
+      // For the client port 4222, this gives the usual leaf node port 7422.
       const port = hub.port + 3200
       const listener = `leafnodes {
   listen: "${toListenHost(hub.host)}:${port}"
@@ -89,7 +91,7 @@ export const templates: Record<TemplateName, Template> = {
       return {
         [`${hub.name}.conf`]: `${basicConfig(hub, 'hub')}${listener}\n${accounts}`,
         [`${leaf.name}.conf`]: `${basicConfig(leaf, 'leaf')}${remote}\n${accounts}`,
-        'hub.json': context('app', formatUrl(hub)),
+        'hub.json': contextText('app', formatUrl(hub)),
         ...contexts,
       }
     },
@@ -100,7 +102,7 @@ export const templates: Record<TemplateName, Template> = {
     async create([server], {name, folder}) {
       const {operatorMode} = await import('./operator-mode.ts')
       const {config, creds, seeds} = operatorMode(name)
-      const context = (user: string) =>
+      const contextText = (user: string) =>
         contextToText({
           ...emptyContext,
           url: formatUrl(server),
@@ -109,8 +111,8 @@ export const templates: Record<TemplateName, Template> = {
 
       return {
         [`${server.name}.conf`]: `${basicConfig(server)}${config}`,
-        'app.json': context('app'),
-        'sys.json': context('sys'),
+        'app.json': contextText('app'),
+        'sys.json': contextText('sys'),
         ...creds,
         ...seeds,
       }
@@ -123,8 +125,8 @@ export const templates: Record<TemplateName, Template> = {
       const {newKey} = await import('#topics/auth/jwt/nkeys.ts')
       const issuer = newKey('account')
       const password = generatePassword()
-      const service = `  AUTH {\n    users: [{user: auth, password: "${await hashPassword(password, 4)}"}]\n  }\n`
-      const {accounts, contexts} = await createAccounts(formatUrl(server), choices, service)
+      const authAccount = `  AUTH {\n    users: [{user: auth, password: "${await hashPassword(password, 4)}"}]\n  }\n`
+      const {accounts, contexts} = await createAccounts(formatUrl(server), choices, authAccount)
       const callout = `
 authorization {
   auth_callout {
@@ -192,7 +194,7 @@ jetstream {
  */
 async function createAccounts(url: string, {ca}: TemplateChoices, moreAccounts = '') {
   const passwords = {app: generatePassword(), sys: generatePassword()}
-  // For these long random passwords, a higher cost would only slow down logins.
+  // For these long random passwords, a bcrypt cost above 4 would only slow down logins.
   const [app, sys] = await Promise.all([
     hashPassword(passwords.app, 4),
     hashPassword(passwords.sys, 4),
@@ -211,7 +213,7 @@ ${moreAccounts}  APP {
 system_account: SYS
 `
 
-  const context = (user: 'app' | 'sys', to = url) => {
+  const contextText = (user: 'app' | 'sys', to = url) => {
     const login: Partial<Context> = {
       url: to,
       user,
@@ -221,5 +223,9 @@ system_account: SYS
     return contextToText({...emptyContext, ...login})
   }
 
-  return {accounts, context, contexts: {'app.json': context('app'), 'sys.json': context('sys')}}
+  return {
+    accounts,
+    contextText,
+    contexts: {'app.json': contextText('app'), 'sys.json': contextText('sys')},
+  }
 }

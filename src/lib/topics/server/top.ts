@@ -24,9 +24,10 @@ import {
 import {checkLiveness} from '#core/wire/liveness.ts'
 import {describeSilence, MAX_AGE_MS} from './watch.ts'
 
-/** Maximum time for a response after the first one, in milliseconds. */
+/** Limits the wait for a response once a reading has succeeded, and for more servers to respond. */
 const MAX_WAIT_MS = 2000
 
+// These are models of the parts of VARZ and CONNZ, for `pickModelFields`.
 const COUNTERS = integerFields('in_msgs', 'in_bytes', 'out_msgs', 'out_bytes')
 const SERVER = {
   ...textFields('server_name', 'server_id', 'version', 'uptime'),
@@ -76,6 +77,7 @@ export function createSystemSource(
     async ask(question, maxWait) {
       const send = (options?: object) =>
         requestByIdOrThrow(nc, question.server, {...question, options}, Math.min(timeout, maxWait))
+      // With subscriptions, a response may be too large. Then they follow an outline, in parts.
       const details = DetailReader.createIfNeeded(nc, question, tooLargeEntries)
       const first = await send((details?.outlineQuestion ?? question).options)
       const answer =
@@ -148,6 +150,7 @@ function toReading(varz: ServerResponse, connz: ServerResponse, previous?: TopRe
   }
 }
 
+/** Repeats the last reading of a silent server; after MAX_AGE_MS, without its connections. */
 function toOutdatedReading(reading: TopReading, respondedAt: number): TopReading {
   const connections = performance.now() - respondedAt < MAX_AGE_MS ? reading.connections : []
   return {...reading, connections, rates: undefined, problem: describeSilence(respondedAt)}
@@ -201,7 +204,9 @@ export function firstConnections(
 
 export type TopView = {
   sort: string
+  /** Whether to list the subscriptions of each connection. */
   subs: boolean
+  /** Whether to show exact numbers instead of `94.1K`. */
   raw: boolean
   /** Returns the name of a host by its address. */
   host: (ip: string) => string
@@ -295,7 +300,7 @@ const toRows = (
     ...(subs ? [row.subscriptions_list.join(', ')] : []),
   ])
 
-/** `94.1K`, or `941`. */
+/** Returns a format that gives `94.1K` or `941`. `units` has a letter for each power of `base`. */
 const abbreviateWith = (base: number, units: string) => (value: Integer) => {
   const power = Math.min(
     units.length,
@@ -335,5 +340,6 @@ export class HostNames {
     done.abort()
   }
 
+  /** The host name of an address, or the address itself while none is known. */
   readonly of = (ip: string): string => this.names.get(ip) ?? ip
 }

@@ -11,7 +11,7 @@ import {
 import type {Reporter} from '#core/output/reporter.ts'
 import {serviceError} from './service.ts'
 
-/** Without a body and a command, the request is returned. */
+/** Without a body and a command, the reply echoes the request. */
 type AnswerOptions = {
   body?: string
   command?: string
@@ -23,11 +23,11 @@ type AnswerOptions = {
 export type ResponderAnswer = {
   data: Uint8Array
   headers?: HeaderList
-  /** For the user of `nats reply`. */
+  /** Why this is an error reply. It may tell more than the requester gets to see. */
   problem?: string
 }
 
-/** @param signal stops a command */
+/** Creates the reply to request number `count`, from 0. `signal` stops a running --command. */
 export type Answerer = (
   request: Message,
   count: number,
@@ -57,15 +57,15 @@ function compileBody(
     )
   }
 
-  const own = compileHeaders(parseHeaders(header), {templates: true, inReply: true})
-  if (command !== undefined) return compileCommand(command, own)
+  const headerTemplates = compileHeaders(parseHeaders(header), {templates: true, inReply: true})
+  if (command !== undefined) return compileCommand(command, headerTemplates)
   if (body === undefined) {
     return (request, count) => ({
       data: request.data,
       headers: [
         ['NATS-Reply-Counter', String(count)],
         ...(encoder ? withoutBodyHeaders(request.headers) : (request.headers ?? [])),
-        ...(own.render({count, request}) ?? []),
+        ...(headerTemplates.render({count, request}) ?? []),
       ],
     })
   }
@@ -73,7 +73,7 @@ function compileBody(
   const template = compileBodyTemplate(reporter, body, {inReply: true})
   return (request, count) => ({
     data: Buffer.from(template.render({count, request})),
-    headers: own.render({count, request}),
+    headers: headerTemplates.render({count, request}),
   })
 }
 
@@ -103,7 +103,7 @@ function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answ
   return (request, count, signal) => {
     const reply = answer(request, count, signal)
     return reply instanceof Promise
-      ? reply.then((found) => encode(found, request))
+      ? reply.then((resolved) => encode(resolved, request))
       : encode(reply, request)
   }
 }
@@ -112,7 +112,10 @@ function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answ
  * The command line is split before templates are filled in, so that a message can neither add
  * arguments nor select the program.
  */
-function compileCommand(command: string, own: ReturnType<typeof compileHeaders>): Answerer {
+function compileCommand(
+  command: string,
+  headerTemplates: ReturnType<typeof compileHeaders>,
+): Answerer {
   const [program, ...words] = splitCommand(command, '--command') as [string, ...string[]]
   if (program.includes('{{')) {
     throw new UsageError(
@@ -128,7 +131,7 @@ function compileCommand(command: string, own: ReturnType<typeof compileHeaders>)
       env: toVariables(request),
       signal,
     })
-    const headers = own.render(values)
+    const headers = headerTemplates.render(values)
     if (!failure) return {data: stdout, headers}
 
     // Do not reveal the command line.

@@ -6,19 +6,20 @@ import {pauseReading, resumeReading} from '#core/wire/tap.ts'
 const MAX_REQUESTS = 250_000
 const MAX_BYTES = 64 * 1024 * 1024
 /** After this many requests in a row, signals and timers get their turn. */
-const BATCH = 1000
+const BATCH_SIZE = 1000
 
 export const BACKLOG_LIMIT = `${formatNumber(MAX_REQUESTS)} requests or ${bytes(MAX_BYTES)}`
 
 /** The requests that are not answered yet. Beyond its limit, new ones are dropped. */
 export class Backlog {
+  /** Unlike `waiting`, this includes requests that `read` has taken, until `remove`. */
   length = 0
   private readonly connection: NatsConnection
   private readonly reporter: Reporter
   private readonly waiting: Msg[][] = []
   private bytes = 0
   private dropped = 0
-  private wake = () => {}
+  private wakeReader = () => {}
 
   constructor(connection: NatsConnection, reporter: Reporter) {
     this.connection = connection
@@ -27,17 +28,18 @@ export class Backlog {
 
   add(request: Msg): void {
     if (this.length >= MAX_REQUESTS || this.bytes >= MAX_BYTES) {
+      // Warn for the first one only.
       if (this.dropped++ > 0) return
       this.reporter.warn(`The backlog has reached ${BACKLOG_LIMIT}: new requests are dropped`)
       return
     }
 
     const batch = this.waiting.at(-1)
-    if (batch && batch.length < BATCH) batch.push(request)
+    if (batch && batch.length < BATCH_SIZE) batch.push(request)
     else this.waiting.push([request])
     this.length++
     this.bytes += getSize(request)
-    this.wake()
+    this.wakeReader()
   }
 
   /**
@@ -47,19 +49,19 @@ export class Backlog {
    * @throws PermissionViolationError if the server refuses the subscription
    */
   async *read(subscription: Subscription): AsyncIterable<Msg> {
-    void subscription.closed.then(() => this.wake())
+    void subscription.closed.then(() => this.wakeReader())
     while (this.waiting.length > 0 || !subscription.isClosed()) {
       const batch = this.waiting.shift()
       if (batch) yield* batch
-      else await new Promise<void>((resolve) => (this.wake = resolve))
-      if (batch?.length === BATCH) await this.letOthersRun()
+      else await new Promise<void>((resolve) => (this.wakeReader = resolve))
+      if (batch?.length === BATCH_SIZE) await this.letOthersRun()
     }
 
     const error = await subscription.closed
     if (error) throw error
   }
 
-  /** Reading waits meanwhile, because new requests could arrive faster than they are answered. */
+  /** Pauses the socket meanwhile: new requests could arrive faster than they are answered. */
   private async letOthersRun(): Promise<void> {
     pauseReading(this.connection)
     await new Promise(setImmediate)

@@ -39,36 +39,36 @@ export function checkServiceName(what: string, name: string): string {
 export async function serve(nc: NatsConnection, options: ServeOptions): Promise<void> {
   const {name, answer, concurrent, sleep, signal, interrupt, onRequest, reporter} = options
   const id = nuid.next()
-  const endpoints = options.endpoints.map((endpoint) => {
+  const endpointsWithData = options.endpoints.map((endpoint) => {
     const subject = `${name}.${endpoint}`
     const data = {total_payload: 0}
     return {data, endpoint: new Endpoint({name: endpoint, subject}, () => data)}
   })
 
-  const all = endpoints.map(({endpoint}) => endpoint)
-  let waiting = endpoints.length
-  let leave: (() => Promise<void>) | undefined
+  const endpoints = endpointsWithData.map(({endpoint}) => endpoint)
+  let unreadyCount = endpointsWithData.length
+  let stopAnnouncing: (() => Promise<void>) | undefined
 
-  const joined = () => {
-    if (--waiting > 0) return
+  const onEndpointReady = () => {
+    if (--unreadyCount > 0) return
 
     const description = `NATS CLI Demo Service (${name})`
-    leave = announce(
+    stopAnnouncing = announce(
       nc,
       {name, id, version: VERSION, description, metadata: {host: hostname()}},
-      all,
+      endpoints,
     )
-    options.onReady(id, all)
+    options.onReady(id, endpoints)
   }
 
   signal.addEventListener('abort', () => {
     options.onEnd()
-    void leave?.()
+    void stopAnnouncing?.()
   })
 
   await Promise.all(
-    endpoints.map(({endpoint, data}) =>
-      respond(nc, signed(answer, {ConnectedUrl: `nats://${nc.getServer()}`, Handler: id}), {
+    endpointsWithData.map(({endpoint, data}) =>
+      respond(nc, withIdentity(answer, {ConnectedUrl: `nats://${nc.getServer()}`, Handler: id}), {
         subject: endpoint.subject,
         queue: SERVICE_GROUP,
         count: 0,
@@ -76,13 +76,14 @@ export async function serve(nc: NatsConnection, options: ServeOptions): Promise<
         sleep,
         signal,
         interrupt,
-        onReady: joined,
+        onReady: onEndpointReady,
         onRequest(request) {
           data.total_payload += request.data.length
           onRequest(request)
         },
         onAnswered: (milliseconds, problem) => endpoint.count(milliseconds, problem),
         reporter,
+        // The listener above calls `options.onEnd` once for all endpoints.
         onEnd() {},
       }),
     ),
@@ -90,11 +91,11 @@ export async function serve(nc: NatsConnection, options: ServeOptions): Promise<
 }
 
 /** Adds headers that identify the instance and its host. */
-function signed(answer: Answerer, by: {[header: string]: string}): Answerer {
+function withIdentity(answer: Answerer, identity: {[header: string]: string}): Answerer {
   return (request, count, signal) => {
-    const sign = (reply: ResponderAnswer): ResponderAnswer => {
+    const addHeaders = (reply: ResponderAnswer): ResponderAnswer => {
       const own: HeaderList = [
-        ...Object.entries(by),
+        ...Object.entries(identity),
         ['Timestamp', dateTime(new Date())],
         ['Subject', request.subject],
       ]
@@ -102,6 +103,6 @@ function signed(answer: Answerer, by: {[header: string]: string}): Answerer {
     }
 
     const reply = answer(request, count, signal)
-    return reply instanceof Promise ? reply.then(sign) : sign(reply)
+    return reply instanceof Promise ? reply.then(addHeaders) : addHeaders(reply)
   }
 }

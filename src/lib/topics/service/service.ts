@@ -25,17 +25,16 @@ export const serviceError = (code: number, description: string): HeaderList => [
 export class Endpoint {
   readonly name: string
   readonly subject: string
-  private readonly data: () => object
+  private readonly readCustomStats: () => object
   private requests = 0
   private errors = 0
   private lastError = ''
   private nanoseconds = 0
 
-  /** @param data returns custom statistics */
-  constructor({name, subject}: {name: string; subject: string}, data: () => object) {
+  constructor({name, subject}: {name: string; subject: string}, readCustomStats: () => object) {
     this.name = name
     this.subject = subject
-    this.data = data
+    this.readCustomStats = readCustomStats
   }
 
   /** Counts a reply that took this time. */
@@ -59,7 +58,7 @@ export class Endpoint {
       last_error: this.lastError,
       processing_time: this.nanoseconds,
       average_processing_time: Math.round(this.nanoseconds / Math.max(1, this.requests)),
-      data: this.data(),
+      data: this.readCustomStats(),
     }
   }
 }
@@ -90,8 +89,8 @@ export function announce(
   }
 
   const subscriptions = Object.entries(verbs).flatMap(([verb, describe]) =>
-    ['', `.${self.name}`, `.${self.name}.${self.id}`].map((whose) =>
-      nc.subscribe(`$SRV.${verb}${whose}`, {
+    ['', `.${self.name}`, `.${self.name}.${self.id}`].map((suffix) =>
+      nc.subscribe(`$SRV.${verb}${suffix}`, {
         callback: (error, request) =>
           void (!error && request.respond(toJson({...self, ...describe()}))),
       }),

@@ -18,7 +18,7 @@ function openHandles(): Handle[] {
 }
 
 type Options = {
-  /** Opens stdin if the command reads it (default: the file or terminal). */
+  /** Opens stdin if the command reads it (default: a new stream for the real stdin). */
   input?: () => Readable
   /** Returns the handles that stay open. */
   kept?: () => unknown[]
@@ -34,9 +34,9 @@ export async function isolate(
   run: () => Promise<number>,
   {input = newInput, kept}: Options = {},
 ): Promise<number> {
-  const handles = new Set<unknown>(openHandles())
-  const removeListeners = trackListeners(process, ...outputStreams())
-  const previous = Object.getOwnPropertyDescriptor(process, 'stdin')!
+  const keptHandles = new Set<unknown>(openHandles())
+  const simulateExit = trackListeners(process, ...outputStreams())
+  const previousStdin = Object.getOwnPropertyDescriptor(process, 'stdin')!
   let stdin: Readable | undefined
   const get = () => {
     stdin ??= input()
@@ -46,26 +46,26 @@ export async function isolate(
 
   const code = await run()
 
-  removeListeners(code)
-  for (const handle of kept?.() ?? []) handles.add(handle)
+  simulateExit(code)
+  for (const handle of kept?.() ?? []) keptHandles.add(handle)
   for (const handle of openHandles()) {
-    if (handles.has(handle) || isTerminalDevice(handle)) continue
+    if (keptHandles.has(handle) || isTerminalDevice(handle)) continue
     handle.removeAllListeners?.()
     handle.on?.('error', () => {})
     handle.destroy?.()
   }
   // A pending read would take the input of the next command.
-  if (stdin && !stdin.closed) await closed(stdin)
-  Object.defineProperty(process, 'stdin', previous)
+  if (stdin && !stdin.closed) await destroyAndWait(stdin)
+  Object.defineProperty(process, 'stdin', previousStdin)
   return code
 }
 
-const closed = (stream: Readable) =>
+const destroyAndWait = (stream: Readable) =>
   new Promise<void>((resolve) => stream.destroy().once('close', resolve))
 
 /**
- * @returns a function that removes listeners added since, and calls those for the exit of the
- *   process
+ * Returns a function that removes the listeners added from now on. It calls those for `exit` with
+ * the exit code.
  */
 function trackListeners(...emitters: EventEmitter[]): (code: number) => void {
   const listeners = (emitter: EventEmitter) =>

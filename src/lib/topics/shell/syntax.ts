@@ -16,11 +16,11 @@ export type ShellLine =
 
 /**
  * Reads a line. If it has a pipe or redirection, all of it becomes a script for the user's shell.
- * Commands of this program at the beginning of a part are quoted, so that their arguments mean the
- * same as without a pipe.
+ * Commands of this program at its beginning or after `;`, `&&` or `||` are quoted, so that their
+ * arguments mean the same as without a pipe.
  *
  * @param isCommand whether a word is a command of this program
- * @param cmd builds the script for Windows
+ * @param cmd builds the script for cmd.exe on Windows
  * @throws Unfinished if the line continues in the next one, UsageError if it cannot be run
  */
 export function parseLine(
@@ -48,24 +48,24 @@ export function parseLine(
 
   const names: string[] = []
   let script = ''
-  let copied = 0
+  let copiedUpTo = 0
 
   for (const {from, to, words, operatorAt, problem} of parts) {
     const name = words[0] ?? ''
     if (!name.startsWith('-') && !isCommand(name)) continue
     if (problem) throw problem
 
-    const own = name === 'nats' ? words.slice(1) : words
-    names.push(own[0] ?? '')
-    const before = text.slice(copied, from)
+    const commandWords = name === 'nats' ? words.slice(1) : words
+    names.push(commandWords[0] ?? '')
+    const before = text.slice(copiedUpTo, from)
     const command =
-      cmd?.addCommand(own.map(read).map(getWordText)) ??
-      ['nats', ...own.map(read).map(toShell)].join(' ')
+      cmd?.addCommand(commandWords.map(read).map(getWordText)) ??
+      ['nats', ...commandWords.map(read).map(toShell)].join(' ')
     script += `${before}${/\S$/.test(before) ? ' ' : ''}${command} `
-    copied = operatorAt ?? to
+    copiedUpTo = operatorAt ?? to
   }
 
-  return {kind: 'script', script: script + text.slice(copied), names}
+  return {kind: 'script', script: script + text.slice(copiedUpTo), names}
 }
 
 /**
@@ -87,6 +87,7 @@ export const withoutProgram = (words: string[]): string[] =>
 
 /**
  * The words of the last command up to the cursor, and the word at the cursor as it is written.
+ * Undefined if there is no such word, or after a pipe or redirection.
  *
  * @throws like parseLine
  */
@@ -104,6 +105,7 @@ export function wordsBefore(line: string): {words: string[]; last: string} | und
 /** Joins lines until they are a whole command. */
 export class CommandReader {
   private text: string | undefined
+  /** Spares splitting the text again for a line that cannot complete the command. */
   private canEndWith: Unfinished['canEndWith'] = () => true
 
   /** Whether a command has begun. */

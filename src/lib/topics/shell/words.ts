@@ -13,7 +13,7 @@ type Word = Piece[]
  */
 const NATS_NAMES = ['G', 'JS', 'KV', 'MQTT', 'O', 'SRV', 'SYS']
 
-/** The home folder at the beginning of a word, or of the value in NAME=VALUE. */
+/** A `~` for the home folder at the beginning of a word, or of the value in NAME=VALUE. */
 const HOME = /(?<=^(?:[A-Za-z_]\w*=)?)~(?=\/|$)/
 
 /** Text without special characters, which may be long. */
@@ -40,8 +40,8 @@ export function unquote(written: string, platform = SYSTEM): Word {
     text = ''
   }
 
-  const home = HOME.exec(written)?.index
-  let isQuoted = false
+  const tildeAt = HOME.exec(written)?.index
+  let inDoubleQuotes = false
   for (let at = 0; at < written.length; at++) {
     const character = written.charAt(at)
     const next = written.charAt(at + 1)
@@ -52,21 +52,21 @@ export function unquote(written: string, platform = SYSTEM): Word {
       add(plain)
       at += plain.length - 1
     } else if (character === '"') {
-      isQuoted = !isQuoted
-    } else if (character === "'" && !isQuoted) {
+      inDoubleQuotes = !inDoubleQuotes
+    } else if (character === "'" && !inDoubleQuotes) {
       const end = written.indexOf("'", at + 1)
       add(written.slice(at + 1, end))
       at = end
     } else if (
       character === '\\' &&
       isEscapedByBackslash(next, platform) &&
-      (!isQuoted || /["\\$`\n]/.test(next))
+      (!inDoubleQuotes || /["\\$`\n]/.test(next))
     ) {
       if (next !== '\n') add(next)
       at++
-    } else if (at === home) {
+    } else if (at === tildeAt) {
       add({variable: 'HOME'})
-    } else if (beginsExpansion(character, next, isQuoted)) {
+    } else if (beginsExpansion(character, next, inDoubleQuotes)) {
       const {piece, length} = readVariable(written, at)
       add(piece)
       at += length - 1
@@ -80,10 +80,10 @@ export function unquote(written: string, platform = SYSTEM): Word {
 }
 
 /** Whether a shell would replace the text that begins with these two characters. */
-function beginsExpansion(character: string, next: string, isQuoted: boolean): boolean {
+function beginsExpansion(character: string, next: string, inDoubleQuotes: boolean): boolean {
   if (character === '`') return true
   if (character !== '$') return false
-  return /[\w({[?!#*@$-]/.test(next) || (!isQuoted && /['"]/.test(next))
+  return /[\w({[?!#*@$-]/.test(next) || (!inDoubleQuotes && /['"]/.test(next))
 }
 
 /**
@@ -102,11 +102,11 @@ function readVariable(written: string, at: number): {piece: Piece; length: numbe
     )
   }
 
-  const piece = NATS_NAMES.includes(bare) ? natsName(bare) : {variable: braced ?? bare}
+  const piece = NATS_NAMES.includes(bare) ? natsNameOrThrow(bare) : {variable: braced ?? bare}
   return {piece, length: whole.length}
 }
 
-function natsName(name: string): string {
+function natsNameOrThrow(name: string): string {
   if (process.env[name] === undefined) return `$${name}`
   throw new UsageError(
     `$${name} is ambiguous: it is both a variable and a NATS name`,
@@ -132,7 +132,7 @@ export const getWordText = (word: Word): string =>
     })
     .join('')
 
-/** Writes a word for a shell. */
+/** Writes a word for a POSIX shell. The `?` makes the shell fail if a variable is not set. */
 export const toShell = (word: Word): string =>
   word
     .map((piece) =>

@@ -4,6 +4,7 @@ import type {ServerResponse} from '#core/system-api/answer.ts'
 import {fitToModel, integerFields} from '#core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
+// These are models for `fitToModel`.
 const CONFIG = {
   num_replicas: 0,
   storage: '',
@@ -39,13 +40,13 @@ export type PlacedStream = {
   stream: string
   config: typeof CONFIG
   state: typeof STREAM.state
-  /** As the leader reports it. If no leader responds, as a replica does, without a leader. */
+  /** The leader's report. If no leader responds, it is a replica's, with `leader` undefined. */
   cluster: ClusterInfo
   /** The running servers that have a replica. */
   holders: string[]
 }
 
-/** Where the streams of all accounts are. Their keys identify them. */
+/** Where the streams of all accounts are. A key of `streams` joins account ID and name. */
 export type ClusterPlacement = {hosts: JetStreamServer[]; streams: Map<string, PlacedStream>}
 
 /**

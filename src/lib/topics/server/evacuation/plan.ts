@@ -23,7 +23,7 @@ export const listAllServers = ({cluster, holders}: PlacedStream): string[] =>
 export const findStreamsOn = (
   {streams}: ClusterPlacement,
   server: string,
-): [string, PlacedStream][] =>
+): [key: string, stream: PlacedStream][] =>
   [...streams].filter(([, stream]) => listAllServers(stream).includes(server))
 
 export function toOutcome(
@@ -45,9 +45,9 @@ export function predictOutcome(
   const obstacle = findObstacle(placed, hosts, server)
   if (!obstacle) return toOutcome(placed, 'moved')
 
-  const left = listAllServers(placed).length - 1
-  if (left === 0) return toOutcome(placed, 'stayed', obstacle)
-  if (left >= placed.config.num_replicas) return toOutcome(placed, 'moved')
+  const remainingReplicas = listAllServers(placed).length - 1
+  if (remainingReplicas === 0) return toOutcome(placed, 'stayed', obstacle)
+  if (remainingReplicas >= placed.config.num_replicas) return toOutcome(placed, 'moved')
   return toOutcome(placed, 'too_few_replicas', obstacle)
 }
 
@@ -63,7 +63,7 @@ export function findObstacle(
   const {tags} = config.placement
   const size = Number(config.max_bytes)
   const storage = config.storage === 'memory' ? 'memory' : 'file'
-  const neighbours = others.filter(({name}) => staying.includes(name))
+  const stayingHosts = others.filter(({name}) => staying.includes(name))
 
   const rules: [isSuitable: (host: JetStreamServer) => boolean, obstacle: string][] = [
     [
@@ -76,7 +76,7 @@ export function findObstacle(
       `no other server matches its placement tags: ${tags.join(', ')}`,
     ],
     [
-      (host) => !sharesUniqueTag(host, neighbours, tags),
+      (host) => !sharesUniqueTag(host, stayingHosts, tags),
       'no other server differs from its replicas in the unique_tag',
     ],
     [
@@ -100,17 +100,20 @@ function matchesTag(host: JetStreamServer, tag: string): boolean {
   return host.tags.some((own) => own.toLowerCase() === wanted) !== isExcluded
 }
 
-/** The rule does not apply to a stream whose placement names such a tag. */
+/**
+ * With the prefix `az:`, a server is ruled out if it has no such tag, or the same as a staying
+ * replica. That does not apply if a placement tag of the stream has the prefix.
+ */
 function sharesUniqueTag(
   {uniqueTag, tags}: JetStreamServer,
-  neighbours: JetStreamServer[],
-  wanted: string[],
+  stayingHosts: JetStreamServer[],
+  placementTags: string[],
 ): boolean {
-  const isUnique = (tag: string) => tag.toLowerCase().startsWith(uniqueTag)
-  if (uniqueTag === '' || wanted.some(isUnique)) return false
+  const hasPrefix = (tag: string) => tag.toLowerCase().startsWith(uniqueTag)
+  if (uniqueTag === '' || placementTags.some(hasPrefix)) return false
 
-  const own = tags.find(isUnique)
-  return own === undefined || neighbours.some((host) => host.tags.includes(own))
+  const own = tags.find(hasPrefix)
+  return own === undefined || stayingHosts.some((host) => host.tags.includes(own))
 }
 
 export const sortOutcomes = (outcomes: StreamOutcome[]): StreamOutcome[] =>

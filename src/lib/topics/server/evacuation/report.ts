@@ -27,7 +27,7 @@ const LABELS = {
   moving: 'still moving',
 }
 
-const UNSEEN =
+const UNLISTED_NOTE =
   'streams with their only replica on it cannot be listed, and move only when it is back'
 
 const nameStream = ({stream, account}: Pick<StreamOutcome, 'account' | 'stream'>) =>
@@ -36,8 +36,8 @@ const nameStream = ({stream, account}: Pick<StreamOutcome, 'account' | 'stream'>
 /** Warnings about the streams that cannot simply move. */
 export function forecastEvacuation(
   {server, running, streams}: Evacuation,
-  moving: PlacedStream[],
-  version: string,
+  streamsOnServer: PlacedStream[],
+  serverVersion: string,
 ): Forecast[] {
   const toForecast = (title: string, text: string): Forecast => ({
     title,
@@ -56,12 +56,13 @@ export function forecastEvacuation(
           : `it will have only ${peers.length - 1} of ${replicas} replicas`
       return toForecast(nameStream(stream), `${effect}: ${reason}`)
     })
-  for (const placed of moving) {
-    if (judgeMove(placed, {kind: 'evacuate', server}, version)) {
+  for (const placed of streamsOnServer) {
+    if (judgeMove(placed, {kind: 'evacuate', server}, serverVersion)) {
       forecasts.push(toForecast(nameStream(placed), MOVE_WARNING))
     }
 
-    // The consumers are not known here.
+    // The consumers are not known here, so any that belong to an interest or work queue stream
+    // may have given up on its messages.
     const {config, state} = placed
     if (config.retention === 'limits' || state.messages === 0 || state.consumer_count === 0) {
       continue
@@ -70,7 +71,7 @@ export function forecastEvacuation(
     forecasts.push(toForecast(nameStream(placed), text))
   }
 
-  if (!running) forecasts.push(toForecast(`Server ${server}`, `it is down: ${UNSEEN}`))
+  if (!running) forecasts.push(toForecast(`Server ${server}`, `it is down: ${UNLISTED_NOTE}`))
   return forecasts
 }
 
@@ -117,7 +118,7 @@ export function toIncompleteError(result: Evacuation): CliError {
     if (names.length === 0) return []
     return `${LABELS[wanted]}: ${counted(names.length, 'stream')} (${shortList(names).join(', ')})`
   })
-  if (!running) problems.push(`it is down: ${UNSEEN}`)
+  if (!running) problems.push(`it is down: ${UNLISTED_NOTE}`)
 
   return new CliError(`the evacuation of ${server} is incomplete; ${problems.join('; ')}`, {
     exitCode: ExitCode.Partial,

@@ -21,14 +21,14 @@ import {
 } from './plan.ts'
 
 const POLL_MS = 500
-/** Like MOVE_START_MS, for streams that are expected to stay. */
-const EXPECTED_START_MS = 2000
+/** How long to wait for a move to begin if each stream that stayed has a known obstacle. */
+const UNLIKELY_START_MS = 2000
 const UNKNOWN_OBSTACLE =
   'the cluster chose no other server: it may lack storage or have reached max_ha_assets, or the stream is new'
 
 /**
  * Follows the streams of a server until none is moving, or until the timeout. The servers report
- * neither the end of an evacuation nor what they leave out.
+ * neither the end of an evacuation nor which streams they skip.
  *
  * @param before the placement before the request
  */
@@ -38,7 +38,7 @@ export async function waitForEvacuation(
 ): Promise<StreamOutcome[]> {
   addHintToInterrupt(signal)
   const followed = new Map(findStreamsOn(before, server))
-  let lastActive = performance.now()
+  let lastMovingAt = performance.now()
 
   const readOutcomes = async () => {
     const now = await read().catch(ignoreTimeout)
@@ -51,7 +51,7 @@ export async function waitForEvacuation(
       followed.set(key, placed)
       return judge(placed, now, server)
     })
-    if (outcomes.some(({outcome}) => outcome === 'moving')) lastActive = performance.now()
+    if (outcomes.some(({outcome}) => outcome === 'moving')) lastMovingAt = performance.now()
     return outcomes
   }
 
@@ -62,7 +62,7 @@ export async function waitForEvacuation(
 
     // A stream that has stayed so far may still begin to move. Wait longer if no reason is known.
     const isExpected = stayed.every(({reason}) => reason !== UNKNOWN_OBSTACLE)
-    return performance.now() - lastActive >= (isExpected ? EXPECTED_START_MS : MOVE_START_MS)
+    return performance.now() - lastMovingAt >= (isExpected ? UNLIKELY_START_MS : MOVE_START_MS)
   }
 
   const outcomes = await withStatusLine((show) =>
@@ -85,7 +85,7 @@ function ignoreTimeout(error: unknown): ClusterPlacement {
   return {hosts: [], streams: new Map()}
 }
 
-/** A stream that none of its servers reports was deleted, if they all responded. */
+/** An unreported stream was deleted if all its servers responded. Then it has no outcome. */
 function judgeMissing(last: PlacedStream, {hosts}: ClusterPlacement): StreamOutcome[] {
   const silent = listAllServers(last).filter((name) => !hosts.some((host) => host.name === name))
   if (silent.length === 0) return []
