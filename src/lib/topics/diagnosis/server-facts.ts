@@ -22,7 +22,7 @@ import {fitToModel} from '#core/system-api/conform.ts'
 /** Usage and its limit; 0 means no limit. */
 export type Space = {used: number; limit: number}
 
-/** The server sends "no limit" (-1) as an unsigned number. */
+/** The server sends "no limit" (-1) as an unsigned number, so any limit this high means none. */
 const NO_LIMIT = 2 ** 62
 
 export const space = (used: number | bigint, limit: number | bigint): Space => ({
@@ -70,7 +70,7 @@ export function describeCertificateExpiry({use, expires}: Certificate, now: numb
   return `the certificate for ${use} ${left > 0 ? `expires in ${duration(left)}` : `expired ${duration(-left)} ago`}`
 }
 
-/** A server's report on a Raft group that it belongs to. */
+/** The model (fields and defaults) of a server's report on a Raft group that it belongs to. */
 export const GROUP = {
   name: '',
   leader: '',
@@ -148,12 +148,13 @@ export type LeafFacts = {
   isListening: boolean
   /** The number of its leaf node connections, in both directions. */
   count: number
-  /** Undefined if they were not listed. */
+  /** Undefined if they were not listed. `is_spoke` means that the other side is the hub. */
   connections?: {account: string; port: number; is_spoke: boolean}[]
 }
 
 type JetStreamFacts = {
   domain: string
+  /** Its `store_dir`. */
   folder: string
   storage: Space
   memory: Space
@@ -165,6 +166,7 @@ type JetStreamFacts = {
   meta?: typeof GROUP
 }
 
+/** Evidence for a finding about monitoring pages; undefined unless they are open. */
 export const describeOpenMonitoring = ({openMonitoring: address}: ServerFacts) =>
   address && `serves them on ${address}`
 

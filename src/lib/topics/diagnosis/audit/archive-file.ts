@@ -28,6 +28,7 @@ export class ArchiveFile {
   /** The path of the hidden file. */
   private readonly draft: string
   private readonly zip = new ZipFile()
+  /** Resolves when the ZIP data has ended and is in the hidden file. */
   private readonly written: Promise<void>
   /** The contents that the ZIP library has not read yet. */
   private readonly sources = new Set<Readable>()
@@ -133,13 +134,14 @@ export class ArchiveFile {
 
 const toClusterFolder = ({cluster}: About['server']) => toFolderName(cluster) || UNCLUSTERED
 
+/** For example `clusters/east/n1/variables`, or `accounts/APP/servers/east__n1/TYPE`. */
 function buildFolderPath(type: string, {server, account, stream}: About): string {
   const cluster = toClusterFolder(server)
   const name = toFolderName(server.name)
   if (account === undefined) return `clusters/${cluster}/${name}/${type}`
-  const own = `accounts/${toFolderName(account)}`
-  const replicas = stream === undefined ? 'servers' : `streams/${toFolderName(stream)}/replicas`
-  return `${own}/${replicas}/${cluster}__${name}/${type}`
+  const accountFolder = `accounts/${toFolderName(account)}`
+  const subfolder = stream === undefined ? 'servers' : `streams/${toFolderName(stream)}/replicas`
+  return `${accountFolder}/${subfolder}/${cluster}__${name}/${type}`
 }
 
 function buildTags({server, account, stream}: About, more: {[name: string]: string}): Tag[] {
@@ -155,7 +157,7 @@ function buildTags({server, account, stream}: About, more: {[name: string]: stri
   )
 }
 
-const TIMES = [
+const TIME_FIELDS = [
   'start',
   'now',
   'uptime',
@@ -165,7 +167,7 @@ const TIMES = [
   'tls_cert_not_after',
   'write_timeout',
 ]
-const ADDRESSES = [
+const ADDRESS_FIELDS = [
   'host',
   'addr',
   'ip',
@@ -178,8 +180,8 @@ const ADDRESSES = [
 ]
 
 /**
- * The names of the texts to keep, by the object that contains them. Other texts may name an
- * account, user, stream or subject, also in newer servers.
+ * The string fields to keep, by the name of the object that contains them. Other strings may name
+ * an account, user, stream or subject, also in newer servers.
  */
 const KEPT: {[object: string]: string[]} = {
   server: ['name', 'host', 'id', 'cluster', 'domain', 'ver', 'tags', 'time'],
@@ -195,22 +197,22 @@ const KEPT: {[object: string]: string[]} = {
     'config_digest',
     'status',
     'error',
-    ...ADDRESSES,
-    ...TIMES,
+    ...ADDRESS_FIELDS,
+    ...TIME_FIELDS,
   ],
-  cluster: ['name', ...ADDRESSES, ...TIMES],
-  gateway: ['name', ...ADDRESSES, ...TIMES],
-  gateways: ['name', ...ADDRESSES],
-  leaf: [...ADDRESSES, ...TIMES],
-  remotes: ADDRESSES,
-  mqtt: ['js_domain', ...ADDRESSES, ...TIMES],
-  websocket: [...ADDRESSES, ...TIMES],
+  cluster: ['name', ...ADDRESS_FIELDS, ...TIME_FIELDS],
+  gateway: ['name', ...ADDRESS_FIELDS, ...TIME_FIELDS],
+  gateways: ['name', ...ADDRESS_FIELDS],
+  leaf: [...ADDRESS_FIELDS, ...TIME_FIELDS],
+  remotes: ADDRESS_FIELDS,
+  mqtt: ['js_domain', ...ADDRESS_FIELDS, ...TIME_FIELDS],
+  websocket: [...ADDRESS_FIELDS, ...TIME_FIELDS],
   config: ['domain', 'store_dir', 'unique_tag'],
   meta: ['name', 'leader', 'peer'],
   snapshot: ['last_time'],
   meta_cluster: ['name', 'leader', 'peer'],
   replicas: ['name', 'peer'],
-  routes: ['remote_id', 'remote_name', 'compression', ...ADDRESSES, ...TIMES],
+  routes: ['remote_id', 'remote_name', 'compression', ...ADDRESS_FIELDS, ...TIME_FIELDS],
   connection: [
     'name',
     'kind',
@@ -219,13 +221,14 @@ const KEPT: {[object: string]: string[]} = {
     'version',
     'tls_version',
     'tls_cipher_suite',
-    ...ADDRESSES,
-    ...TIMES,
+    ...ADDRESS_FIELDS,
+    ...TIME_FIELDS,
   ],
 }
 
 /** The text of an answer without the names of accounts, users, streams and subjects. */
 export function withoutNames({text}: ServerResponse): string {
+  // For the value at `data.cluster.name`, `object` is 'cluster' and `field` is 'name'.
   const strip = (value: unknown, object: string, field: string): unknown => {
     if (typeof value === 'string') {
       if (!Object.hasOwn(KEPT, object) || !KEPT[object]?.includes(field)) return undefined

@@ -52,12 +52,11 @@ const DAY_MS = 86_400_000
  * Servers are asked one after the other, so a replica that answered this much later may have more
  * messages.
  */
-const APART_MS = 1000
+const MAX_ANSWER_GAP_MS = 1000
 
 const hasSpace = (name: string) => /\s/.test(name)
 
-/** A problem that needs no evidence. */
-const named = (object: string): ObjectProblem => ({object, evidence: ''})
+const withoutEvidence = (object: string): ObjectProblem => ({object, evidence: ''})
 
 function byCluster(servers: ServerFacts[]): [cluster: string, servers: ServerFacts[]][] {
   const clusters = new Map<string, ServerFacts[]>()
@@ -139,7 +138,7 @@ const cluster = [
     outcome: 'FAIL',
     find: ({servers}) =>
       byCluster(servers).flatMap(([cluster]) =>
-        hasSpace(cluster) ? [named(`Cluster "${cluster}"`)] : [],
+        hasSpace(cluster) ? [withoutEvidence(`Cluster "${cluster}"`)] : [],
       ),
   }),
 ]
@@ -157,7 +156,8 @@ const jetstream = [
     find: ({streams}, {last_seq: share}) =>
       streams.flatMap((stream) =>
         stream.replicas.flatMap(({server, last, at}) => {
-          const notLater = stream.replicas.filter((other) => !(other.at > at + APART_MS))
+          // The negation keeps a replica if a time is unknown (NaN).
+          const notLater = stream.replicas.filter((other) => !(other.at > at + MAX_ANSWER_GAP_MS))
           const highest = maxOfList(notLater.map((other) => other.last))
           if (last >= highest * (1 - share)) return []
           const evidence = `${server} is at sequence ${formatNumber(last)}, others at ${formatNumber(highest)}`
@@ -200,6 +200,7 @@ const jetstream = [
         const {usage} = stream
         if (!usage) return []
 
+        // `effect` says what happens at the limit. Without it, only consumers are reported.
         const {effect} = usage
         const evidence = {
           bytes: effect && `${describeSpace(usage.bytes, bytes)}; ${effect}`,
@@ -235,7 +236,7 @@ const leaf = [
     outcome: 'FAIL',
     find: ({leaves}) =>
       leaves.flatMap(({server, name}) =>
-        hasSpace(name) ? [named(`Leafnode "${name}", connected to ${server}`)] : [],
+        hasSpace(name) ? [withoutEvidence(`Leafnode "${name}", connected to ${server}`)] : [],
       ),
   }),
 ]
@@ -268,7 +269,9 @@ const meta = [
           )
           return isAgreed
             ? []
-            : members.map(({name, leader}) => named(`${name} follows ${leader || 'no leader'}`))
+            : members.map(({name, leader}) =>
+                withoutEvidence(`${name} follows ${leader || 'no leader'}`),
+              )
         }),
     },
   ),
@@ -288,9 +291,14 @@ const server = [
   check('SERVER_002', 'Server Version', 'All known nodes are running the same software version', {
     outcome: 'FAIL',
     find: ({servers}) => {
-      const first = new Map(servers.toReversed().map(({name, version}) => [version, name]))
-      return first.size > 1
-        ? [...first].reverse().map(([version, name]) => named(`${name} - ${version}`))
+      // A map keeps the last value of a key, so the servers are added in reverse.
+      const firstServerByVersion = new Map(
+        servers.toReversed().map(({name, version}) => [version, name]),
+      )
+      return firstServerByVersion.size > 1
+        ? [...firstServerByVersion]
+            .reverse()
+            .map(([version, name]) => withoutEvidence(`${name} - ${version}`))
         : []
     },
   }),
@@ -337,7 +345,7 @@ const server = [
   check('SERVER_007', 'Authentication required', 'Each server requires authentication', {
     outcome: 'FAIL',
     find: ({servers}) =>
-      servers.filter(({authRequired}) => !authRequired).map(({name}) => named(name)),
+      servers.filter(({authRequired}) => !authRequired).map(({name}) => withoutEvidence(name)),
   }),
   check(
     'SERVER_008',

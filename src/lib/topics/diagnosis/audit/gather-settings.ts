@@ -38,11 +38,11 @@ const PROFILES_WITH_NAMES = ['goroutine_1', 'goroutine_2', 'cpu']
 
 /** Servers refuse longer CPU profiles. */
 const MAX_CPU_MS = 15_000
-const A_CPU_DURATION = 'a duration above 0 and at most 15s'
-const A_PAGE_SIZE = 'a whole number from 1 up'
+const EXPECTED_CPU_DURATION = 'a duration above 0 and at most 15s'
+const EXPECTED_PAGE_SIZE = 'a whole number from 1 up'
 
-/** Everything that can be collected, by its flags. */
-const ALL_SOURCES = {
+/** What to collect, by flag. `details` are the names of accounts, clients, streams and subjects. */
+const FULL_SCOPE = {
   'server-endpoints': true,
   'server-profiles': true,
   'account-endpoints': true,
@@ -50,7 +50,7 @@ const ALL_SOURCES = {
   consumers: true,
   details: true,
 }
-export type Scope = typeof ALL_SOURCES
+export type Scope = typeof FULL_SCOPE
 
 export type GatherSettings = {
   cluster?: string
@@ -63,7 +63,7 @@ export type GatherSettings = {
 }
 
 const DEFAULTS: GatherSettings = {
-  scope: ALL_SOURCES,
+  scope: FULL_SCOPE,
   profiles: PROFILES,
   cpuDuration: 5000,
   pageSize: 4096,
@@ -79,7 +79,8 @@ function readPageSize(text: string): number | undefined {
   return typeof value === 'number' && value > 0 ? value : undefined
 }
 
-const part = (summary: string) => withDefaultInHelp('true', Flags.boolean({allowNo: true, summary}))
+const scopeFlag = (summary: string) =>
+  withDefaultInHelp('true', Flags.boolean({allowNo: true, summary}))
 
 const profileFlag = (summary: string) =>
   Flags.string({
@@ -92,24 +93,24 @@ const profileFlag = (summary: string) =>
 export const settingsFlags = withDefaultsInHelp(
   {
     cluster: selection.cluster,
-    'server-endpoints': part('Collect the state of servers'),
-    'server-profiles': part('Collect memory, goroutine and CPU profiles'),
-    'account-endpoints': part('Collect the state of accounts'),
-    streams: part('Collect the state and configuration of streams'),
-    consumers: part('Collect the state and configuration of consumers'),
-    details: part('Include the names of accounts, clients, streams and subjects'),
+    'server-endpoints': scopeFlag('Collect the state of servers'),
+    'server-profiles': scopeFlag('Collect memory, goroutine and CPU profiles'),
+    'account-endpoints': scopeFlag('Collect the state of accounts'),
+    streams: scopeFlag('Collect the state and configuration of streams'),
+    consumers: scopeFlag('Collect the state and configuration of consumers'),
+    details: scopeFlag('Include the names of accounts, clients, streams and subjects'),
     profile: profileFlag('Collect only this profile'),
     'skip-profile': profileFlag('Leave out this profile'),
     'cpu-profile-duration': numberFlag(
       'DURATION',
-      A_CPU_DURATION,
+      EXPECTED_CPU_DURATION,
       readCpuDuration,
     )({
       summary: 'How long each server records its CPU profile, at most 15s',
     }),
     'subsz-page-size': numberFlag(
       'COUNT',
-      A_PAGE_SIZE,
+      EXPECTED_PAGE_SIZE,
       readPageSize,
     )({
       summary: 'Subscriptions to request from a server at once',
@@ -210,10 +211,10 @@ function readConfigFile(file: string, source: string, reporter: Reporter): Gathe
   const config = mergeFields(reporter, toConfigFile(DEFAULTS), parsed, fail)
   const {enabled, cpu_duration, profiles} = config.server_profiles
   const cpuDuration = readCpuDuration(cpu_duration)
-  if (!cpuDuration) throw fail(`server_profiles.cpu_duration must be ${A_CPU_DURATION}`)
+  if (!cpuDuration) throw fail(`server_profiles.cpu_duration must be ${EXPECTED_CPU_DURATION}`)
 
   const pageSize = readPageSize(String(config.subsz_page_size))
-  if (!pageSize) throw fail(`subsz_page_size must be ${A_PAGE_SIZE}`)
+  if (!pageSize) throw fail(`subsz_page_size must be ${EXPECTED_PAGE_SIZE}`)
 
   const unknown = profiles.find((name) => !PROFILES.includes(name))
   if (unknown !== undefined) {
@@ -259,13 +260,13 @@ function mergeFields<T extends object>(
     }
     if (value === null) continue
 
-    const standard = merged[field]
-    if (isObject(standard)) {
-      merged[field] = mergeFields(reporter, standard, value, fail, [...path, field])
-    } else if (nameJsonType(value) === nameJsonType(standard)) {
+    const defaultValue = merged[field]
+    if (isObject(defaultValue)) {
+      merged[field] = mergeFields(reporter, defaultValue, value, fail, [...path, field])
+    } else if (nameJsonType(value) === nameJsonType(defaultValue)) {
       merged[field] = value
     } else {
-      throw fail(`${name} must be a ${nameJsonType(standard)}`)
+      throw fail(`${name} must be a ${nameJsonType(defaultValue)}`)
     }
   }
   return merged as T

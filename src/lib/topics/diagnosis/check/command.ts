@@ -134,10 +134,12 @@ export abstract class CheckCommand extends NatsCommand {
     3: 'unknown: the command line is invalid, or a file cannot be read',
   }
 
+  /** `--format` cannot be combined with `--json`. */
   static override contradictions = [{format: ['json' as const]}]
 
   /** An error in this program must not raise an alert about the checked object. */
   protected override toExitCode({exitCode}: ErrorDescription): number {
+    // Codes above 128 stand for signals, such as 130 for Ctrl+C.
     return exitCode > 128 ? exitCode : CODES.unknown
   }
 
@@ -165,8 +167,8 @@ export abstract class CheckCommand extends NatsCommand {
   }
 
   /**
-   * Prints or writes a result, and exits with its code; with 0 for metrics, which contain the
-   * status.
+   * Prints or writes a result, and exits with the code of its level. Metrics contain the status, so
+   * their code is 0. With code 0 it returns the record, or undefined if that went to a file.
    */
   protected async report<T extends object>(
     record: T,

@@ -24,9 +24,8 @@ const MAX_SIZE = 2 ** 20
  * Reads the checks of `server check all` and the exporter from a file (see docs/guides/checks.md).
  *
  * @param findSettings returns the connection settings of a context.
- * @throws CliError when it does not exist
- * @throws CliError when the file cannot be read; UsageError with all its mistakes, and where they
- *   are
+ * @throws CliError when the file does not exist or cannot be read
+ * @throws UsageError with all mistakes in the file, and where they are
  */
 export async function readChecks(
   path: string,
@@ -43,15 +42,16 @@ export async function readChecks(
   }
 
   /** Checks of the same context share their settings, and thereby a connection. */
-  const known = new Map<string | undefined, Promise<Settings>>()
+  const settingsByContext = new Map<string | undefined, Promise<Settings>>()
+  /** Without an entry, it uses the default. Returns undefined if the entry has a mistake. */
   const readContextSettings = async (
     context: YamlEntry | undefined,
   ): Promise<Settings | undefined> => {
     const name = context && document.text(context, 'context')
     if (context && name === undefined) return undefined
 
-    const settings = known.get(name) ?? findSettings(name)
-    known.set(name, settings)
+    const settings = settingsByContext.get(name) ?? findSettings(name)
+    settingsByContext.set(name, settings)
     return settings.catch((error) => {
       if (!context || !(error instanceof CliError)) throw error
       document.addFault(context.at, error.message)
@@ -74,10 +74,11 @@ export async function readChecks(
       kindField && document.oneOf(kindField, 'kind', Object.keys(KINDS) as (keyof typeof KINDS)[])
     const name = nameField && document.text(nameField, 'name')
     const settings = await readContextSettings(fields.get('context') ?? file.get('context'))
-    const read = kind && (await readProperties(document, kind, fields.get('properties'), item.at))
-    if (!read || name === undefined || !settings) continue
+    const properties =
+      kind && (await readProperties(document, kind, fields.get('properties'), item.at))
+    if (!properties || name === undefined || !settings) continue
 
-    jobs.push({name, check: KINDS[kind], ...read, settings})
+    jobs.push({name, check: KINDS[kind], ...properties, settings})
     names.push({name, at: item.at})
   }
 
@@ -89,6 +90,7 @@ export async function readChecks(
 /**
  * Reads the properties of a check, which are the flags of its command.
  *
+ * @param at the position of the check in the file, for error messages
  * @returns undefined if some are invalid
  */
 async function readProperties(

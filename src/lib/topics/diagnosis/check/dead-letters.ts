@@ -38,10 +38,11 @@ export const deadLetters = defineCheck({
         () => deadLetterStreams(api),
         (found) => found.some(isUnsettled),
       )
-      const filters = DEAD_LETTER_SUBJECTS.map((all) =>
-        all.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`),
+      // These subjects end with the names of the stream and the consumer.
+      const filters = DEAD_LETTER_SUBJECTS.map((pattern) =>
+        pattern.replace('>', `${stream ?? '*'}.${consumer ?? '*'}`),
       )
-      const problem = findProblem(stores, filters)
+      const problem = findWhyUncountable(stores, filters)
       if (problem) return {statuses: [criticalUnless(false, problem)], measures: []}
 
       let count: Integer = 0
@@ -72,15 +73,15 @@ export const deadLetters = defineCheck({
 })
 
 /** Why a number of messages in the streams would not be the number of dead letters. */
-function findProblem(stores: StreamInfo[], filters: string[]): string | undefined {
-  const used = stores.filter(({config: {subjects = []}}) =>
+function findWhyUncountable(stores: StreamInfo[], filters: string[]): string | undefined {
+  const matchingStores = stores.filter(({config: {subjects = []}}) =>
     subjects.some((subject) => filters.some((filter) => overlap(subject, filter))),
   )
-  if (used.length === 0) {
+  if (matchingStores.length === 0) {
     return 'no stream keeps dead letters: create it with nats dead-letters setup'
   }
 
-  for (const store of used) {
+  for (const store of matchingStores) {
     const defect = findStoreDefect(store) ?? checkLeader(store).statuses[0]?.text
     if (defect) return `stream ${store.config.name} does not keep dead letters: ${defect}`
   }

@@ -6,9 +6,10 @@ import {type CheckResult, findWorstLevel, LEVELS} from './run.ts'
 export const FORMATS = ['nagios', 'json', 'prometheus', 'text'] as const
 export type CheckFormat = (typeof FORMATS)[number]
 
+/** The default prefix of Prometheus metrics. */
 export const NAMESPACE = 'nats_server_check'
 
-/** `CRITICAL` */
+/** The worst level in capitals, such as `CRITICAL`. */
 export const formatStatus = (statuses: readonly CheckStatus[]): string =>
   findWorstLevel(statuses).toUpperCase()
 
@@ -56,11 +57,11 @@ export function summarizeResults(results: CheckResult[]) {
 const LABELS = {critical: 'Crit', warning: 'Warn', unknown: 'Unknown', ok: 'OK'}
 
 /** Nagios expects numbers after the first `|`, and other data after a line break. */
-const inLine = (text: string) => text.replaceAll('|', '¦').replace(/\s+/g, ' ')
+const toNagiosText = (text: string) => text.replaceAll('|', '¦').replace(/\s+/g, ' ')
 
 /** Formats a result like Nagios plugins: `CRITICAL ORDERS Crit:2 messages | messages=2;10;5`. */
 export const renderNagios = (result: CheckResult): string =>
-  withData(headline(result), result.measures.map(renderMeasure))
+  appendPerfData(headline(result), result.measures.map(renderMeasure))
 
 /**
  * Formats many results: a summary, a line for each, and all measured values with the names of their
@@ -73,20 +74,21 @@ export function renderNagiosSummary(results: CheckResult[]): string {
       renderMeasure({...measure, name: quoteLabel(`${name}::${measure.name}`)}),
     ),
   )
-  return withData([`${status} ${text}`, ...results.map(headline)].join('\n'), data)
+  return appendPerfData([`${status} ${text}`, ...results.map(headline)].join('\n'), data)
 }
 
 /** Quotes a label. Nagios does not support equals signs in it. */
-const quoteLabel = (name: string) => `'${inLine(name).replaceAll('=', '_').replaceAll("'", "''")}'`
+const quoteLabel = (name: string) =>
+  `'${toNagiosText(name).replaceAll('=', '_').replaceAll("'", "''")}'`
 
-const withData = (text: string, data: string[]) =>
+const appendPerfData = (text: string, data: string[]) =>
   data.length > 0 ? `${text} | ${data.join(' ')}` : text
 
 function headline({name, item, statuses}: CheckResult): string {
   const texts = LEVELS.flatMap((level) =>
     selectTexts(statuses, level).map((text) => `${LABELS[level]}:${text}`),
   )
-  return inLine(
+  return toNagiosText(
     [formatStatus(statuses), ...(name === undefined ? [] : [`${name}:`]), item, ...texts].join(' '),
   )
 }
@@ -97,9 +99,12 @@ function headline({name, item, statuses}: CheckResult): string {
  */
 function renderMeasure({name, value, unit, warn, critical, isLow}: Measure): string {
   const show = (amount: Integer) => (unit === 's' ? Number(amount).toFixed(4) : String(amount))
-  const showLimit = (limit: Integer | undefined, isLower: boolean) =>
-    limit ? `${show(limit)}${isLower ? ':' : ''}` : ''
-  const areLower = isLow !== 'warn' && isInverted({warn, critical, isLow})
-  const limits = [showLimit(warn, areLower || isLow === 'warn'), showLimit(critical, areLower)]
+  const showLimit = (limit: Integer | undefined, isLowerBound: boolean) =>
+    limit ? `${show(limit)}${isLowerBound ? ':' : ''}` : ''
+  const areBothLowerBounds = isLow !== 'warn' && isInverted({warn, critical, isLow})
+  const limits = [
+    showLimit(warn, areBothLowerBounds || isLow === 'warn'),
+    showLimit(critical, areBothLowerBounds),
+  ]
   return `${name}=${show(value)}${unit ?? ''};${limits.join(';')}`.replace(/;+$/, '')
 }

@@ -129,13 +129,14 @@ export function checkServer(
 
 const hasLimit = ({warn, critical}: CheckLimits) => Boolean(warn || critical)
 
+/** A status such as `TLS required` or `JetStream not enabled`; none unless `isWanted`. */
 const checkRequirement = (
   isWanted: boolean | undefined,
-  isThere: boolean,
+  isMet: boolean,
   what: string,
-  how = 'required',
+  state = 'required',
 ): CheckStatus[] =>
-  isWanted ? [criticalUnless(isThere, isThere ? `${what} ${how}` : `${what} not ${how}`)] : []
+  isWanted ? [criticalUnless(isMet, isMet ? `${what} ${state}` : `${what} not ${state}`)] : []
 
 function checkCertificates(
   {certificates, version, time}: ServerFacts,
@@ -153,6 +154,7 @@ function checkCertificates(
   })
 }
 
+/** Checks the meta group: the Raft group of the JetStream servers of a cluster. */
 export const meta = defineCheck({
   suite: 'meta',
   flags: {
@@ -218,7 +220,8 @@ export const meta = defineCheck({
 })
 
 /**
- * A hub and its leaf nodes may share a system account, but only one of their groups can be checked.
+ * Rewords the conflict of several meta leaders. A hub and its leaf nodes may share a system
+ * account, but only one of their groups can be checked.
  */
 function suggestDomain(error: unknown): never {
   if (!(error instanceof CliError) || error.exitCode !== ExitCode.Conflict) throw error

@@ -52,12 +52,13 @@ export const stream = defineCheck({
         'could not load info',
         readSettled(() => streamInfo(api, name), isUnsettled),
       )
-      const limit = findLagLimit(info, options)
-      // The answer waits behind the messages on the same link.
-      const origin = limit
+      const lagLimit = findLagLimit(info, options)
+      // The origin of a mirror gets more time: its answer waits behind messages on the same link.
+      const origin = lagLimit
         ? await readOrigin(api, info, info.config.mirror, api.timeout / 2)
         : undefined
-      const lag = limit && origin ? await measureMirrorLag(api, info, origin, limit) : undefined
+      const lag =
+        lagLimit && origin ? await measureMirrorLag(api, info, origin, lagLimit) : undefined
       const [problem] = mirrorProblems(info, origin)
       return mergeVerdicts([
         checkLeader(info, options['peer-seen-critical']),
@@ -118,13 +119,13 @@ export const kv = defineCheck({
     return prepared(name, async (target) => {
       const api = await target.jetstream()
       const info = await readSettled(() => bucketInfo(api, KV, name), isUnsettled)
-      const leader = checkLeader(info)
-      if (leader.statuses.length > 0) return leader
+      const leaderProblems = checkLeader(info)
+      if (leaderProblems.statuses.length > 0) return leaderProblems
 
       const bucket = Bucket.of(api, info)
       const {messages, bytes} = info.state
       const {stored, notes = []} =
-        key === undefined ? {} : await getLast(api, bucket.stream, bucket.subject(key))
+        key === undefined ? {} : await getLastMessage(api, bucket.stream, bucket.subject(key))
       const isFound =
         stored !== undefined && readOperation(toMessage(stored).headers).operation === 'PUT'
 
@@ -181,7 +182,7 @@ export const message = defineCheck({
       const api = await target.jetstream()
       const [now, {stored, notes}] = await allInOrder([
         readServerClock(api, stream),
-        getLast(api, stream, subject),
+        getLastMessage(api, stream, subject),
       ])
       if (!stored) {
         return {
@@ -193,7 +194,7 @@ export const message = defineCheck({
       const {data} = toMessage(stored)
       const size = {name: 'size', value: data.length, unit: 'B' as const, help: 'Size of the body'}
       const body = Buffer.from(data).toString()
-      const time = options['body-timestamp'] ? timeIn(body) : Date.parse(stored.time)
+      const time = options['body-timestamp'] ? parseUnixTime(body) : Date.parse(stored.time)
       if (time === undefined) {
         return {
           statuses: [criticalUnless(false, 'the body is not a time in seconds since 1970')],
@@ -229,13 +230,14 @@ async function readServerClock(api: JetStreamApi, stream: string): Promise<numbe
   return info ? serverClock(info) : Date.now()
 }
 
-function timeIn(body: string): number | undefined {
+/** Converts seconds since 1970, such as `1700000000.5`, to milliseconds. */
+function parseUnixTime(body: string): number | undefined {
   const text = body.trim()
   return /^\d{1,12}(\.\d+)?$/.test(text) ? Number(text) * 1000 : undefined
 }
 
-/** Monitoring systems read only stdout, so the warning about a replica becomes a status in `notes`. */
-async function getLast(api: JetStreamApi, stream: string, subject: string) {
+/** Monitoring reads only stdout, so the warning that a replica answered is a status in `notes`. */
+async function getLastMessage(api: JetStreamApi, stream: string, subject: string) {
   const notes: CheckStatus[] = []
   const stored = await getAvailableMessage(api, stream, {last_by_subj: subject}, undefined, () =>
     notes.push(criticalUnless(true, FROM_REPLICA)),

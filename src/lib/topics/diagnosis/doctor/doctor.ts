@@ -51,9 +51,10 @@ type DoctorCheck = {
   find: (system: System, thresholds: Thresholds) => ObjectProblem[]
 }
 
-/** @param more the subcommand of `nats server` that shows details */
-const check = (severity: Severity) => (title: string, more: string, find: DoctorCheck['find']) =>
-  ({severity, title, more: `nats server ${more}`, find}) satisfies DoctorCheck
+/** @param subcommand the words after `nats server` in the command that shows details */
+const check =
+  (severity: Severity) => (title: string, subcommand: string, find: DoctorCheck['find']) =>
+    ({severity, title, more: `nats server ${subcommand}`, find}) satisfies DoctorCheck
 const critical = check('critical')
 const warning = check('warning')
 
@@ -210,22 +211,22 @@ export const CHECKS = {
 
 export type DoctorCheckName = keyof typeof CHECKS
 
-const ELECTION =
+const ELECTION_ADVICE =
   'an election ends within seconds, so run this again; otherwise check the logs of the members'
-const LARGE_STREAMS =
+const LARGE_STREAMS_ADVICE =
   'a user of the account finds its largest streams with `nats stream report`, but lower limits of streams delete messages'
 
 /** What a person has to do. The text shows it instead of the command, which the JSON has. */
 const GENERAL_ADVICE: {[check in DoctorCheckName]?: Advice} = {
   routes: advise('check `routes` in their configurations, and the firewall for the cluster port'),
   gateways: advise('check `gateways` in its configuration, and the firewall for the gateway port'),
-  meta: advise(ELECTION),
-  streams: advise(ELECTION),
+  meta: advise(ELECTION_ADVICE),
+  streams: advise(ELECTION_ADVICE),
   health: advise('read the log of the server'),
   members: advise('check the disk, CPU and network of the server'),
   replicas: advise('check the disk, CPU and network of the server'),
-  storage: advise(`raise max_file_store or max_memory_store; ${LARGE_STREAMS}`),
-  accounts: advise(`raise the limits of the account; ${LARGE_STREAMS}`),
+  storage: advise(`raise max_file_store or max_memory_store; ${LARGE_STREAMS_ADVICE}`),
+  accounts: advise(`raise the limits of the account; ${LARGE_STREAMS_ADVICE}`),
   connections: advise('raise max_connections, or find the clients that do not close theirs'),
   certificates: advise('renew them, then run `nats server config reload`'),
   api: advise('find the clients that create or list streams and consumers in a loop'),
@@ -245,7 +246,10 @@ const GENERAL_ADVICE: {[check in DoctorCheckName]?: Advice} = {
 export const readWholeSystem = (servers: Servers): Promise<System> =>
   readSettled(() => readSystemOnce(servers), hasUnseenReplica)
 
-/** Whether a leader lacks a member, or has never seen one whose server answers: see `isUnsettled`. */
+/**
+ * Whether a stream has too few replicas, or a leader has never seen a member whose server answers.
+ * Both can pass in a moment: see `lacksReplicas` and `isUnsettled`.
+ */
 function hasUnseenReplica({servers, meta, streams}: System): boolean {
   if (streams.some(({info}) => info && lacksReplicas(info))) return true
   const answered = new Set(servers.map(({name}) => name))
@@ -336,16 +340,23 @@ export type OtherContexts = {
   server?: string
 }
 
-/** Each command of a line, up to `--` or a comment. */
-const UP_TO_FLAGS = /(^| && )nats .*?(?= -- | && | # |$)/g
+/** Matches each command of a line like `nats a && nats b -- c`, up to `--` or a comment. */
+const EACH_COMMAND = /(^| && )nats .*?(?= -- | && | # |$)/g
 const SERVER_COMMAND = /^( && )?nats\sserver\s/
 
 /** Adds the connection flags to each suggested command, with the context that it needs. */
-export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherContexts): Diagnosis {
-  const forServers = selectConnectionFlags({...given, context: others.system ?? given.context})
-  const forAccount = chooseAccountFlags(given, others)
+export function addConnection(
+  diagnosis: Diagnosis,
+  givenFlags: Json,
+  otherContexts: OtherContexts,
+): Diagnosis {
+  const forServers = selectConnectionFlags({
+    ...givenFlags,
+    context: otherContexts.system ?? givenFlags.context,
+  })
+  const forAccount = chooseAccountFlags(givenFlags, otherContexts)
   const addTo = (line: string): string =>
-    line.replace(UP_TO_FLAGS, (command) => {
+    line.replace(EACH_COMMAND, (command) => {
       const flags = SERVER_COMMAND.test(command) ? forServers : forAccount
       return [command, ...flags.map(quoteForShell)].join(' ')
     })
@@ -358,11 +369,15 @@ export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherCo
 }
 
 /** All commands but `server …` need the login of the account, not that of the system account. */
-function chooseAccountFlags(given: Json, {account, server}: OtherContexts): string[] {
-  if (!account && !server) return selectConnectionFlags(given)
+function chooseAccountFlags(givenFlags: Json, {account, server}: OtherContexts): string[] {
+  if (!account && !server) return selectConnectionFlags(givenFlags)
 
   const noLogin = Object.fromEntries([...LOGIN_SETTINGS, 'tlskey'].map((name) => [name, undefined]))
-  const flags = selectConnectionFlags({...given, ...noLogin, context: account ?? given.context})
+  const flags = selectConnectionFlags({
+    ...givenFlags,
+    ...noLogin,
+    context: account ?? givenFlags.context,
+  })
   // A context that remains in the flags may be that of the system account, so the URLs replace all
   // of them. Without any flags, the plain command reaches the same servers.
   return server && flags.length > 0 ? ['--server', server] : flags
@@ -379,6 +394,6 @@ export function renderDiagnosis(diagnosis: Diagnosis, system: System): Promise<T
     name,
     {...check, generalAdvice: check.generalAdvice ?? GENERAL_ADVICE[name as DoctorCheckName]},
   ])
-  const more = {notes, unchecked: not_checked, cause: findCause(findings, system)}
-  return renderFindings(findings, Object.fromEntries(texts), scope.join(', '), more)
+  const extras = {notes, unchecked: not_checked, cause: findCause(findings, system)}
+  return renderFindings(findings, Object.fromEntries(texts), scope.join(', '), extras)
 }

@@ -19,17 +19,18 @@ const MAX_WAIT_MS = 1000
 
 /** The servers that are down and may have streams. */
 function listDownServers(system: System): string[] {
-  const members = [...system.meta.values()].flatMap(({peers}) => peers.map(({name}) => name))
+  const metaMembers = [...system.meta.values()].flatMap(({peers}) => peers.map(({name}) => name))
   const silent = silentServers(system).map(({object}) => object)
   // The followers of a leader that has just failed may not list the members.
-  const isKnown = [...system.meta.values()].every(({leader}) => leader)
-  return isKnown ? silent.filter((name) => members.includes(name)) : silent
+  const areMembersKnown = [...system.meta.values()].every(({leader}) => leader)
+  return areMembersKnown ? silent.filter((name) => metaMembers.includes(name)) : silent
 }
 
 /**
  * Finds the streams and consumers of an account that no server has reported.
  *
  * @param connect only called if a server is down
+ * @returns undefined if no server that may have streams is down
  */
 export async function readOwnAccount(
   system: System,
@@ -88,7 +89,7 @@ async function isOffline(api: JetStreamApi, subject: string): Promise<boolean> {
   }
 }
 
-/** Reports the streams and consumers that are offline, and which of them cannot be seen. */
+/** Reports offline streams and consumers, and warns of the accounts that were not searched. */
 export function offlineStreams(system: System): ObjectProblem[] {
   const down = listDownServers(system)
   if (down.length === 0) return []
@@ -103,12 +104,12 @@ export function offlineStreams(system: System): ObjectProblem[] {
       consumers.length > 0 ? `${cause}, with its consumers ${formatNames(consumers)}` : cause,
   }))
 
-  const isListed = own !== undefined && own.failure === undefined
+  const isOwnAccountListed = own !== undefined && own.failure === undefined
   const reason = own?.failure ? ` (yours failed: ${own.failure})` : ''
-  const unseen: ObjectProblem = {
-    object: isListed ? `accounts other than ${own.name ?? 'yours'}` : 'all accounts',
+  const blindSpotWarning: ObjectProblem = {
+    object: isOwnAccountListed ? `accounts other than ${own.name ?? 'yours'}` : 'all accounts',
     evidence: `the system account cannot see what is only on ${servers}; a user of each account can list it${reason}`,
     severity: 'warning',
   }
-  return [...found.toSorted((a, b) => (a.object < b.object ? -1 : 1)), unseen]
+  return [...found.toSorted((a, b) => (a.object < b.object ? -1 : 1)), blindSpotWarning]
 }

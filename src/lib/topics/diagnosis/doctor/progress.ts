@@ -1,3 +1,6 @@
+// A sample is the info of a stream and its consumers at one time. One sample may not tell whether
+// a consumer is behind or messages are stuck, so `server doctor` compares it with a second one.
+
 import {CliError} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
 import {adviceCommand, formatCommands} from '#core/jetstream/health/advice.ts'
@@ -28,7 +31,7 @@ const toSample = ({name, info, consumers}: SystemStream): Sample | undefined =>
   info && !name.startsWith('$') ? {info, consumers: [...consumers.values()]} : undefined
 
 /** Streams of different domains can have the same name and account. */
-const identify = ({account, name, info}: SystemStream): string =>
+const toStreamId = ({account, name, info}: SystemStream): string =>
   JSON.stringify([account, name, info?.cluster?.name, info?.created])
 
 /**
@@ -44,9 +47,9 @@ export async function addSecondSample(system: System, servers: Servers, checks: 
   if (suspects.length === 0 || system.faults.some(mayBeTooLarge)) return
 
   await delay(INTERVAL_MS)
-  const later = await readStreams(servers, system.servers.length)
+  const later = await readSamplesById(servers, system.servers.length)
   for (const stream of suspects) {
-    const sample = later.get(identify(stream))
+    const sample = later.get(toStreamId(stream))
     if (!sample) continue
 
     const observation = {...sample, earlier: toSample(stream)}
@@ -60,7 +63,7 @@ export async function addSecondSample(system: System, servers: Servers, checks: 
 }
 
 /** @param expect the number of servers that answered before; the others are not waited for */
-async function readStreams(servers: Servers, expect: number) {
+async function readSamplesById(servers: Servers, expect: number) {
   const {streams} = await readSystem(async (question, read) => {
     try {
       if (question.kind === 'JSZ') await servers.ask({...question, expect}, read)
@@ -70,10 +73,10 @@ async function readStreams(servers: Servers, expect: number) {
     }
     return []
   })
-  return new Map(streams.map((stream) => [identify(stream), toSample(stream)]))
+  return new Map(streams.map((stream) => [toStreamId(stream), toSample(stream)]))
 }
 
-/** Notes on what the figures allow, but do not prove. */
+/** Notes on problems that are possible, but that the samples do not prove. */
 export const listUndecided = (system: System, checks: string[]) => [
   ...(checks.includes('skipped') ? system.streams.flatMap(listPossibleLosses) : []),
   ...listSampledOnce(system, checks),

@@ -67,6 +67,7 @@ const ORDER: StreamCheckName[] = [
 
 /** Checks for streams and consumers, by the names that `--check` accepts. */
 export const LINT_CHECKS: Record<StreamCheckName, LintCheck> = {
+  // A key keeps its first position, so the second spread appends the checks not in `ORDER`.
   ...Object.fromEntries(ORDER.map((name) => [name, CHECKS[name]])),
   ...CHECKS,
 }
@@ -97,8 +98,8 @@ export const SERVER_CHECKS = {
   },
 } satisfies Record<string, Omit<LintCheck, 'find'>>
 
-export type AccountCheckName = StreamCheckName | keyof typeof ACCOUNT_CHECKS
-export type LintCheckName = AccountCheckName | keyof typeof SERVER_CHECKS
+export type StreamOrAccountCheckName = StreamCheckName | keyof typeof ACCOUNT_CHECKS
+export type LintCheckName = StreamOrAccountCheckName | keyof typeof SERVER_CHECKS
 
 /**
  * Checks whose problems need attention now: the present state, and mistakes that lose messages or
@@ -128,10 +129,10 @@ export function findProblems(
   {idle = Infinity} = {},
 ): LintFinding[] {
   // The configuration of a sealed stream is final, except for its replicas.
-  const useful = facts.stream.config.sealed
+  const applicable = facts.stream.config.sealed
     ? checks.filter((check) => LINT_CHECKS[check].isAboutState || check === 'single-server')
     : checks
-  const found = useful.flatMap((check) => {
+  const found = applicable.flatMap((check) => {
     const {find, severity} = LINT_CHECKS[check]
     return find(facts, {idle}).map((problem) => ({check, severity, ...problem}))
   })
@@ -148,8 +149,8 @@ const ALWAYS_WRONG = listChecks(({isAlwaysWrong}) => isAlwaysWrong)
  * Warnings about the configuration of a stream. With `before`, only those that the change caused.
  */
 export function streamAdvice(info: StreamInfo, before?: StreamInfo): string[] {
-  const known = before ? streamAdvice(before) : []
-  return adviceOn(createStreamFacts(info, [])).filter((advice) => !known.includes(advice))
+  const earlierAdvice = before ? streamAdvice(before) : []
+  return adviceOn(createStreamFacts(info, [])).filter((advice) => !earlierAdvice.includes(advice))
 }
 
 /** Warnings about the configuration of a consumer. */

@@ -30,13 +30,13 @@ import {describeOpenMonitoring, readVariables} from '../server-facts.ts'
 import {completeAdvice} from './advice/complete.ts'
 import {
   ACCOUNT_CHECKS,
-  type AccountCheckName,
   findProblems,
   LINT_CHECKS,
   type LintCheckName,
   type LintFinding,
   SERVER_CHECKS,
   type StreamCheckName,
+  type StreamOrAccountCheckName,
 } from './catalog.ts'
 import type {LintProblem} from './checks/check.ts'
 import {inspectStreams} from './inspect-streams.ts'
@@ -76,7 +76,8 @@ type Options = {
   flags: string[]
 }
 
-const FREE_ACCOUNT = 'ask the operator for higher limits; lower limits of streams delete messages'
+const ACCOUNT_LIMITS_ADVICE =
+  'ask the operator for higher limits; lower limits of streams delete messages'
 
 /**
  * The texts for a stream or consumer that is offline although its servers are running. Its finding
@@ -95,7 +96,7 @@ export async function lint(
   options: Options,
 ): Promise<Result> {
   const checks = options.checks.filter(
-    (check): check is AccountCheckName => check in STREAM_AND_ACCOUNT_CHECKS,
+    (check): check is StreamOrAccountCheckName => check in STREAM_AND_ACCOUNT_CHECKS,
   )
   if (checks.length === 0) return lintServers(await servers(), options)
   try {
@@ -105,25 +106,26 @@ export async function lint(
       error instanceof ApiError && error.errCode === ErrorCode.NotEnabledForAccount
     const wantsServerChecks = options.stream === undefined && checks.length < options.checks.length
     if (!isWithoutStreams || !wantsServerChecks) throw error
+    // If the servers cannot be checked either, report that the account has no JetStream.
     return lintServers(await servers(), options).catch(() => Promise.reject(error))
   }
 }
 
 async function lintStreams(
   api: JetStreamApi,
-  options: Options & {checks: AccountCheckName[]},
+  options: Options & {checks: StreamOrAccountCheckName[]},
 ): Promise<Result> {
   const {stream, checks} = options
   const streamChecks = checks.filter((check): check is StreamCheckName => check in LINT_CHECKS)
   const found: {problem: LintFinding; facts: StreamFacts}[] = []
-  const limited: LimitedConsumer[] = []
+  const limitedConsumers: LimitedConsumer[] = []
 
   const {unreachable, failures, unchecked, ...counts} = await inspectStreams(
     api,
     stream,
     checks,
     (facts, {cluster}) => {
-      limited.push(...listLimitedConsumers(facts.stream.config.name, facts.consumers))
+      limitedConsumers.push(...listLimitedConsumers(facts.stream.config.name, facts.consumers))
       const problems = mergeReplicaProblems(findProblems(facts, streamChecks, options), cluster)
       for (const problem of problems) found.push({problem, facts})
     },
@@ -132,7 +134,7 @@ async function lintStreams(
   const needsVersion = found.some(({problem}) => LINT_CHECKS[problem.check].advice)
   const version = needsVersion ? await readVersion(api) : ''
   let account = checks.includes('account') ? await api.optional(accountInfo) : undefined
-  // Advice can do without the limits, as it must during an outage.
+  // Advice uses the limits too, but can do without them: it waits briefly, and ignores errors.
   if (found.length > 0) account ??= await inTime(accountInfo(api.asOptional))
   const findings: LintReport['findings'] = found.map(({problem, facts}) => {
     const {check, consumer, causes: _, ...rest} = problem
@@ -158,12 +160,15 @@ async function lintStreams(
     if (!account) unchecked.push('cannot check the limits of the account without its information')
     for (const evidence of accountWarnings(account ?? {})) {
       const problem = {object: 'the account', evidence, commands: [['account', 'info']]}
-      findings.push({...toFinding('account', problem, options), ways: [{text: FREE_ACCOUNT}]})
+      findings.push({
+        ...toFinding('account', problem, options),
+        ways: [{text: ACCOUNT_LIMITS_ADVICE}],
+      })
     }
   }
 
-  if (checks.includes('no-dead-letters') && limited.length > 0) {
-    const evidence = await findUnrecorded(api, limited, unchecked)
+  if (checks.includes('no-dead-letters') && limitedConsumers.length > 0) {
+    const evidence = await describeUnrecordedDeadLetters(api, limitedConsumers, unchecked)
     const problem = {object: 'the account', commands: [['dead-letters', 'setup']]}
     if (evidence) findings.push(toFinding('no-dead-letters', {...problem, evidence}, options))
   }
@@ -189,15 +194,19 @@ async function readVersion(api: JetStreamApi): Promise<string> {
 }
 
 /**
- * Describes the reports that no stream stores. A user who checks one stream may not list the
- * others.
+ * Describes the consumers with a delivery limit whose dead letters no stream stores. If the streams
+ * cannot be listed, for example for lack of permission, it appends the reason to `unchecked`.
  */
-async function findUnrecorded(api: JetStreamApi, limited: LimitedConsumer[], unchecked: string[]) {
+async function describeUnrecordedDeadLetters(
+  api: JetStreamApi,
+  limitedConsumers: LimitedConsumer[],
+  unchecked: string[],
+) {
   try {
     const {stores, unreachable} = await listDeadLetterStreams(api.asOptional)
     const configs = stores.map(({config}) => config)
     // A stream that cannot be reached is reported anyway, and may keep the dead letters.
-    return unreachable.length > 0 ? undefined : describeUnrecorded(limited, configs)
+    return unreachable.length > 0 ? undefined : describeUnrecorded(limitedConsumers, configs)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     unchecked.push(`cannot check whether a stream keeps dead letters: ${error.message}`)
@@ -266,6 +275,7 @@ export function renderLintReport(report: LintReport, isComplete: boolean): Promi
   ])
 
   return renderFindings(
+    // These findings get a heading of their own: see `UNSUPPORTED`.
     findings.map((one) => (one.ways === UNSUPPORTED.ways ? {...one, check: 'unsupported'} : one)),
     {
       unsupported: {...UNSUPPORTED, title: `${UNSUPPORTED.title} (leader)`},

@@ -16,7 +16,7 @@ import {lacksReplicas} from '../thresholds/replicas.ts'
 import type {CheckVerdict} from '../thresholds/status.ts'
 
 const TRANSFORM = {src: '', dest: ''}
-/** A mirror or source. */
+/** The model of a mirror or source. */
 export const ORIGIN = {
   name: '',
   filter_subject: '',
@@ -24,7 +24,7 @@ export const ORIGIN = {
   external: {api: ''},
 }
 
-/** The fields of a stream that checks need. Mirrors and sources keep all fields, see `ORIGIN`. */
+/** The fields of a stream that checks need. Read mirrors and sources with the model `ORIGIN`. */
 export const STREAM = {
   created: '',
   ts: '',
@@ -119,6 +119,7 @@ export type Twin = {
 
 /** A stream with everything that the checks need. */
 export type StreamFacts = {
+  /** Whether the stream has fewer replicas than its configuration asks for. */
   lacksReplicas: boolean
   stream: LintedStream
   consumers: Consumer[]
@@ -126,7 +127,7 @@ export type StreamFacts = {
   sourcing: ConsumerInfo[]
   /** Problems in the present state of the stream and its consumers. */
   health: CausedProblem[]
-  /** The subjects that have messages; empty unless they were read for a problem. */
+  /** The subjects that have messages; empty unless they were read to explain stuck messages. */
   subjects: string[]
   twins: Twin[]
   /** The sources that have a start sequence, with the last sequence of their origin. */
@@ -135,7 +136,7 @@ export type StreamFacts = {
   orphans: Orphan[]
 }
 
-const alertsIn = ({statuses}: CheckVerdict): CausedProblem[] =>
+const toThresholdProblems = ({statuses}: CheckVerdict): CausedProblem[] =>
   statuses.flatMap(({level, text: evidence}) =>
     level === 'ok'
       ? []
@@ -145,7 +146,7 @@ const alertsIn = ({statuses}: CheckVerdict): CausedProblem[] =>
 /** Facts that the server does not report with the stream. */
 export type ExtraFacts = Pick<StreamFacts, 'twins' | 'starts' | 'orphans'> & {
   observation: StreamObservation
-  /** Of a mirror. */
+  /** The stream that a mirror copies. */
   origin: StreamInfo
 }
 
@@ -157,10 +158,12 @@ export function createStreamFacts(
   const {observation = {info, consumers}, origin, ...facts} = more
   const ofClients = consumers.filter(({config}) => !config.sourcing)
   const consumerHealth = ofClients.flatMap((consumer) =>
-    [...consumerProblems(consumer), ...alertsIn(monitorConsumer(consumer))].map((problem) => ({
-      ...problem,
-      consumer: consumer.name,
-    })),
+    [...consumerProblems(consumer), ...toThresholdProblems(monitorConsumer(consumer))].map(
+      (problem) => ({
+        ...problem,
+        consumer: consumer.name,
+      }),
+    ),
   )
 
   return {
@@ -172,7 +175,7 @@ export function createStreamFacts(
     sourcing: consumers.filter(({config}) => config.sourcing),
     health: [
       ...streamProblems(info, origin),
-      ...alertsIn(monitorStream(info)),
+      ...toThresholdProblems(monitorStream(info)),
       ...consumerHealth,
       ...findProgressProblems(observation),
     ],

@@ -12,17 +12,17 @@ import {adviseWithGuide, inState, type LintCheck, type LintProblem} from './chec
  * Finds two sources that copy the same messages from a stream. The server only refuses equal
  * filters.
  */
-function doubled({config: {sources}}: LintedStream): LintProblem[] {
-  const read = sources.map((source) => fitToModel(source as unknown, ORIGIN))
-  for (const [i, one] of read.entries()) {
-    for (const [j, other] of read.entries()) {
+function findOverlappingSources({config: {sources}}: LintedStream): LintProblem[] {
+  const origins = sources.map((source) => fitToModel(source as unknown, ORIGIN))
+  for (const [i, one] of origins.entries()) {
+    for (const [j, other] of origins.entries()) {
       const a = one.filter_subject || '>'
       const b = other.filter_subject || '>'
-      const isSame = one.name === other.name && one.external.api === other.external.api
+      const isSameOrigin = one.name === other.name && one.external.api === other.external.api
 
       // With transforms, the copies have other subjects, which may be intended.
       const isPlain = one.subject_transforms.length + other.subject_transforms.length === 0
-      if (j <= i || !isSame || !isPlain || !overlap(a, b)) continue
+      if (j <= i || !isSameOrigin || !isPlain || !overlap(a, b)) continue
 
       const subject = covers(a, b) ? b : a
       return [{evidence: `has two sources that copy ${subject} from ${formatOrigin(one)}`}]
@@ -35,7 +35,7 @@ function doubled({config: {sources}}: LintedStream): LintProblem[] {
  * Finds messages that the stream copies from another domain, although a stream of its own domain
  * stores them, too.
  */
-const twice = ({twins}: StreamFacts): LintProblem[] =>
+const findTwinProblems = ({twins}: StreamFacts): LintProblem[] =>
   twins.map(({subject, origin, domain, store}) => ({
     severity: 'warning',
     evidence: `copies ${subject} from ${origin} of domain ${domain}, but ${store} stores it here, too`,
@@ -68,7 +68,7 @@ export const COPY_CHECKS = {
     severity: 'critical',
     title: 'Streams that store the same messages twice',
     why: 'They are processed twice. Each subject should reach a stream in only one way.',
-    find: (facts) => [...doubled(facts.stream), ...twice(facts)],
+    find: (facts) => [...findOverlappingSources(facts.stream), ...findTwinProblems(facts)],
     advice: () => [
       adviseWithGuide(
         'let each subject reach it in one way: a source or subject that you remove is no longer stored',

@@ -43,7 +43,7 @@ function mayHaveTimedOut(consumer: Consumer, stream: StreamFacts['stream']): boo
   return config.backoff.length === 0 && age >= Number(config.ack_wait) / 1e6
 }
 
-const LIMIT_DELIVERIES = adviseWithGuide(
+const LIMIT_DELIVERIES_ADVICE = adviseWithGuide(
   '--max-deliver gives up on messages that fail, and during an outage on all of them',
   'poison-messages',
 )
@@ -116,7 +116,7 @@ export const DELIVERY_CHECKS = {
       advise('if clients reject these messages or fail on them, fix the clients'),
       (mayHaveTimedOut(consumer, stream) || mayBufferTooMuch(consumer)) &&
         adviseOnTimeouts(stream.config.name, consumer),
-      consumer.config.max_deliver <= 0 && !mayBufferTooMuch(consumer) && LIMIT_DELIVERIES,
+      consumer.config.max_deliver <= 0 && !mayBufferTooMuch(consumer) && LIMIT_DELIVERIES_ADVICE,
     ]),
   },
 
@@ -137,7 +137,7 @@ export const DELIVERY_CHECKS = {
       if (stream.config.retention !== 'workqueue' || consumer.config.max_deliver > 0) return
       return {evidence: 'has no delivery limit'}
     }),
-    advice: () => [LIMIT_DELIVERIES],
+    advice: () => [LIMIT_DELIVERIES_ADVICE],
   },
 
   /** Finds redeliveries to clients that do acknowledge other messages. */
@@ -146,7 +146,7 @@ export const DELIVERY_CHECKS = {
     title: 'Consumers whose ack wait may be too short',
     why: '`nats consumer watch` shows whether clients reject these messages, fail, or need longer.',
     find: inEachConsumer((consumer, stream) => {
-      const {config, ack_floor, num_ack_pending: all} = consumer
+      const {config, ack_floor, num_ack_pending: unacknowledged} = consumer
       const redelivered = countRedeliveries(consumer)
       const waitNanos = Number(config.ack_wait)
       if (config.ack_policy === 'none' || redelivered === 0 || !mayHaveTimedOut(consumer, stream)) {
@@ -159,11 +159,11 @@ export const DELIVERY_CHECKS = {
         return
       }
 
-      const messages = `${formatNumber(redelivered)} of ${counted(all, 'unacknowledged message')}`
+      const messages = `${formatNumber(redelivered)} of ${counted(unacknowledged, 'unacknowledged message')}`
       const evidence = `redelivered ${messages}; its ack wait is ${nanoDuration(waitNanos)}`
       return {evidence, commands: adviseOnTimeouts(stream.config.name, consumer).commands}
     }),
-    // An expired ack wait cannot be observed.
+    // This check only guesses at the cause: an expired ack wait cannot be observed.
     explainedBy: 'redelivered',
     advice: ({problem}) => [
       problem.commands ? advise('with a longer wait, retries come later') : LIMIT_BUFFERS_ADVICE,
@@ -228,9 +228,10 @@ export const DELIVERY_CHECKS = {
 
       const times = [consumer.created, delivered.last_active, ack_floor.last_active].filter(isTime)
       // A server forgets the time of deliveries when it restarts.
-      const isKnown = delivered.consumer_seq === 0 || times.length > 1
+      const isLastActivityKnown = delivered.consumer_seq === 0 || times.length > 1
       const silence = serverClock(consumer) - maxOfList(times.map((time) => Date.parse(time)))
-      if (!isKnown || !(silence >= idle)) return
+      // The negation also skips a silence that is not a number.
+      if (!isLastActivityKnown || !(silence >= idle)) return
 
       const pending = num_pending > 0 ? ` and has ${counted(num_pending, 'pending message')}` : ''
       return {evidence: `had no activity for ${duration(silence)}${pending}`}

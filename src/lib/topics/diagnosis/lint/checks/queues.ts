@@ -17,8 +17,8 @@ import {
 } from './check.ts'
 import {isSingle} from './replication.ts'
 
-/** With more subjects, a person has to choose a wildcard. */
-const MAX_SUBJECTS = 3
+/** One is suggested for each subject. With more subjects, a person has to choose a wildcard. */
+const MAX_SUGGESTED_CONSUMERS = 3
 
 const listConsumedSubjects = (consumer: Consumer) => {
   const filters = listOwnFilters(consumer)
@@ -33,12 +33,13 @@ function resetTo(situation: ConsumerSituation, sequence: Integer): string[] | un
   return consumerCommand(situation, 'reset', '--sequence', String(sequence))
 }
 
+/** Advice for stuck messages whose subjects match no consumer's filter. */
 function adviseOnUnmatched({stream: {config}, consumers, subjects}: Situation): AdviceList {
   const filters = consumers.flatMap(listOwnFilters)
   const unmatched = subjects.filter((name) => !filters.some((filter) => covers(filter, name)))
   // As the value of a flag, such a subject would stand for others.
   const isAmbiguous = unmatched.some((name) => /[*>,]/.test(name))
-  if (unmatched.length === 0 || unmatched.length > MAX_SUBJECTS || isAmbiguous) {
+  if (unmatched.length === 0 || unmatched.length > MAX_SUGGESTED_CONSUMERS || isAmbiguous) {
     return [
       advise('add a consumer for the subjects that have none: a wider filter would skip them'),
     ]
@@ -59,6 +60,7 @@ function adviseOnUnmatched({stream: {config}, consumers, subjects}: Situation): 
   ]
 }
 
+/** Advice for stuck messages that have reached the `max_deliver` of their consumer. */
 function adviseOnExhausted(situation: Situation): AdviceList {
   const {stream, consumers, problem} = situation
   const consumer = consumers.find(({name}) => name === problem.consumer)
@@ -165,8 +167,8 @@ export const QUEUE_CHECKS = {
           if (shared.length === 0) continue
 
           const [first] = shared
-          const narrow = others.find((one) => covers(first!, one)) ?? first
-          return [{evidence: `${other.name} and ${consumer.name} both receive ${narrow}`}]
+          const sharedSubject = others.find((one) => covers(first!, one)) ?? first
+          return [{evidence: `${other.name} and ${consumer.name} both receive ${sharedSubject}`}]
         }
         return []
       })

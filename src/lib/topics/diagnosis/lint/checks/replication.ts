@@ -2,7 +2,7 @@ import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import type {LintedStream} from '../setup.ts'
 import {inState, inStream, type LintCheck} from './check.ts'
 
-/** A single leaf node uses its own name as that of its cluster. */
+/** Whether the server is in no cluster. A single leaf node uses its own name as the cluster's. */
 export const isSingle = ({name, leader, replicas}: LintedStream['cluster']): boolean =>
   replicas.length === 0 && (!name || name === leader)
 
@@ -80,7 +80,7 @@ export const REPLICATION_CHECKS = {
     },
   },
 
-  /** A cluster with JetStream has at least three servers. */
+  /** The suggestion of three replicas assumes that the cluster has at least three servers. */
   replicas: {
     severity: 'warning',
     title: 'Streams with a single replica in a cluster',

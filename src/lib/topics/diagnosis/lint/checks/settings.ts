@@ -31,7 +31,7 @@ function receivesNothing(consumer: Consumer, {config}: StreamFacts['stream']): b
   )
 }
 
-const checkStream = ({config}: LintedStream): LintProblem[] =>
+const findStreamMistakes = ({config}: LintedStream): LintProblem[] =>
   findUnlikelyInStream(config).map(({text, correction}) => ({
     evidence: text,
     commands: correction && [adviceCommand('stream', 'edit', [config.name], ...correction)],
@@ -40,15 +40,16 @@ const checkStream = ({config}: LintedStream): LintProblem[] =>
 /** `consumer edit` has no flag for these. */
 const NOT_EDITABLE = ['idle_heartbeat', 'priority_timeout']
 
-function checkConsumer(consumer: Consumer, stream: LintedStream): LintProblem[] {
-  // The check `filters` reports the first case. In the second, the filters do match messages.
-  const skipsFilters =
+function findConsumerMistakes(consumer: Consumer, stream: LintedStream): LintProblem[] {
+  // The check `filters` reports a consumer that receives nothing. A single filter with pending or
+  // unacknowledged messages does match something.
+  const ignoresFilterMistakes =
     receivesNothing(consumer, stream) ||
     (listOwnFilters(consumer).length === 1 &&
       (consumer.num_pending > 0 || consumer.num_ack_pending > 0))
   const names = [stream.config.name, consumer.name]
   return findUnlikelyInConsumer(consumer.config, stream.config)
-    .filter(({field}) => field !== 'filter_subjects' || !skipsFilters)
+    .filter(({field}) => field !== 'filter_subjects' || !ignoresFilterMistakes)
     .map(({field, text, correction}) => ({
       consumer: consumer.name,
       evidence: text,
@@ -117,8 +118,8 @@ export const SETTING_CHECKS = {
     title: 'Settings that are probably mistakes',
     why: 'Such subjects match no messages, and such durations end almost at once.',
     find: ({stream, consumers}) => [
-      ...checkStream(stream),
-      ...consumers.flatMap((consumer) => checkConsumer(consumer, stream)),
+      ...findStreamMistakes(stream),
+      ...consumers.flatMap((consumer) => findConsumerMistakes(consumer, stream)),
     ],
     advice: ({problem}) => [
       !problem.commands && advise('correct the setting where the stream or consumer is created'),

@@ -31,21 +31,22 @@ const MANY_CONSUMERS = 100
 /** Fewer old revisions do not matter. */
 const MANY_REVISIONS = 1000
 
-const double = (limit: Integer, used: Integer = 0) => times(2, maxInteger(limit, used))
+/** Twice the limit, or twice the usage if that is higher. */
+const doubleLimit = (limit: Integer, used: Integer = 0) => times(2, maxInteger(limit, used))
 
-/** The flags that double the limits on messages and bytes: all that are set, or those that are near. */
-function raiseSize({config, state}: LintedStream, which: 'all' | 'near'): string[] {
+/** Flags that double the message and byte limits: all that are set, or those nearly reached. */
+function listRaiseFlags({config, state}: LintedStream, which: 'all' | 'near'): string[] {
   const {max_msgs: messages, max_bytes: bytes} = config
   const raisesMessages = which === 'all' ? messages > 0 : isNearLimit(state.messages, messages)
   const raisesBytes = which === 'all' ? bytes > 0 : isNearMaxBytes(state, bytes)
   return [
-    ...(raisesMessages ? ['--max-msgs', String(double(messages, state.messages))] : []),
-    ...(raisesBytes ? ['--max-bytes', formatBytes(double(bytes, state.bytes))] : []),
+    ...(raisesMessages ? ['--max-msgs', String(doubleLimit(messages, state.messages))] : []),
+    ...(raisesBytes ? ['--max-bytes', formatBytes(doubleLimit(bytes, state.bytes))] : []),
   ]
 }
 
 /** Undefined without flags, and for a sealed stream, whose configuration is final. */
-const edit = ({config}: LintedStream, flags: string[]) =>
+const editCommand = ({config}: LintedStream, flags: string[]) =>
   flags.length > 0 && !config.sealed
     ? adviceCommand('stream', 'edit', [config.name], ...flags)
     : undefined
@@ -53,16 +54,16 @@ const edit = ({config}: LintedStream, flags: string[]) =>
 /** Gives consumers more time. In a bucket, the TTL says how long values are valid, so it stays. */
 export function keepLonger(stream: LintedStream): AdviceList {
   const {name, max_age: age} = stream.config
-  const raise = edit(stream, [
-    ...raiseSize(stream, 'all'),
-    ...(age > 0 && !findBucketKind(name) ? ['--max-age', formatNanoseconds(double(age))] : []),
+  const raise = editCommand(stream, [
+    ...listRaiseFlags(stream, 'all'),
+    ...(age > 0 && !findBucketKind(name) ? ['--max-age', formatNanoseconds(doubleLimit(age))] : []),
   ])
   return raise
     ? [advise('Clients then have more time, but the stream needs more storage.', raise)]
     : []
 }
 
-function makeRoom({config}: LintedStream): AdviceList {
+function adviseOnMakingRoom({config}: LintedStream): AdviceList {
   if (config.sealed) return [advise('it is sealed: store new messages in another stream')]
   // Deleting a key or an object stores a marker, for which a full bucket has no room.
   const kind = findBucketKind(config.name)
@@ -83,9 +84,10 @@ function makeRoom({config}: LintedStream): AdviceList {
   ]
 }
 
-function allowConsumers({stream, has}: Situation): AdviceList {
-  const limit = double(stream.config.max_consumers, stream.state.consumer_count)
-  const raise = has('changesMaxConsumers') && edit(stream, ['--max-consumers', String(limit)])
+function adviseOnMaxConsumers({stream, has}: Situation): AdviceList {
+  const limit = doubleLimit(stream.config.max_consumers, stream.state.consumer_count)
+  const raise =
+    has('changesMaxConsumers') && editCommand(stream, ['--max-consumers', String(limit)])
   return [
     raise ? advise('More consumers need more memory on the server.', raise) : false,
     advise('remove consumers that are not needed; `nats consumer report` shows their activity'),
@@ -102,18 +104,18 @@ export const STORAGE_CHECKS = {
     find: inState('full'),
     advice: (situation) => {
       const {stream, problem} = situation
-      if (problem.causes?.includes('max consumers')) return allowConsumers(situation)
+      if (problem.causes?.includes('max consumers')) return adviseOnMaxConsumers(situation)
 
-      const raise = edit(stream, raiseSize(stream, 'near'))
+      const raise = editCommand(stream, listRaiseFlags(stream, 'near'))
       return [
         raise !== undefined &&
           advise('With the higher limit, the stream needs more storage.', raise),
-        ...makeRoom(stream),
+        ...adviseOnMakingRoom(stream),
       ]
     },
   },
 
-  /** Buckets are meant to keep the last value of each key. */
+  /** Skips buckets (`KV_…`, `OBJ_…`), which are meant to keep the last value of each key. */
   limits: {
     severity: 'warning',
     title: 'Streams without a limit on age, size or number of messages',
@@ -163,11 +165,11 @@ export const STORAGE_CHECKS = {
         isNearLimit(state.messages, config.max_msgs) || isNearLimit(state.bytes, config.max_bytes)
       if (config.retention !== 'limits' || !isFull || !isTime(state.first_ts)) return
 
-      const kept =
+      const oldestAgeNanos =
         Math.max(0, Math.floor((serverClock(stream) - Date.parse(state.first_ts)) / 1000)) * 1e9
-      if (window <= Math.max(DUPLICATE_WINDOW, kept)) return
+      if (window <= Math.max(DUPLICATE_WINDOW, oldestAgeNanos)) return
       return [
-        `remembers IDs for ${nanoDuration(window)}, and keeps messages for ${nanoDuration(kept)}`,
+        `remembers IDs for ${nanoDuration(window)}, and keeps messages for ${nanoDuration(oldestAgeNanos)}`,
       ]
     }),
     advice: () => [
