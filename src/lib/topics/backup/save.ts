@@ -45,10 +45,13 @@ const GIVE_UP_MS = 60_000
 /** A consumer that has no leader for longer is offline. */
 const CONSUMER_ELECTION_MS = 20_000
 const PAUSE_MS = 250
-/** A server aborts a backup if no chunk is acknowledged for 5 s. This one takes 2 s at 256 kbit/s. */
+/**
+ * A server aborts a backup if no chunk is acknowledged for 5 s. A chunk of this size takes 2 s at
+ * 256 kbit/s.
+ */
 const CHUNK_BYTES = 64 * 1024
 /** Checking all messages can take very long. */
-const CHECK_MS = 7 * 24 * 3600 * 1000
+const CHECK_TIMEOUT_MS = 7 * 24 * 3600 * 1000
 const SLOW_HINT =
   "the connection may be too slow, because older servers send 8 MiB at once; raise the server's `write_deadline`, or run the backup closer to the server"
 const CONSUMER_HINT =
@@ -73,7 +76,7 @@ type SaveHooks = {
   begun?(description: BackupDescription): void
   progress?(meter: ArchiveMeter): void
   reporter: Reporter
-  /** Gets the `redelivering` consumers of `findOmissions`. */
+  /** Gets the consumers, as `STREAM > NAME`, whose acks above the ack floor the backup loses. */
   redelivering?(consumers: string[]): void
 }
 
@@ -200,7 +203,10 @@ function untilReachable(api: JetStreamApi, stream: string): Promise<void> {
   })
 }
 
-/** Waits for the elections of consumers. Without the permission to list them, it can only pause. */
+/**
+ * Waits for the elections of consumers, and returns whether all got a leader in time. Without the
+ * permission to list them, it pauses and returns true.
+ */
 function haveConsumersLeaders(api: JetStreamApi, stream: string): Promise<boolean> {
   const check = async () => {
     const listing = await api.optional((api) => listReachableConsumers(api, stream))
@@ -254,7 +260,7 @@ async function takeSnapshot(
   try {
     const unwatchLeader = check ? watchLeader(api, stream, download.fail) : () => {}
     const response = await Promise.race([
-      api.request(`STREAM.SNAPSHOT.${stream}`, request, check ? CHECK_MS : undefined),
+      api.request(`STREAM.SNAPSHOT.${stream}`, request, check ? CHECK_TIMEOUT_MS : undefined),
       // All data can arrive before the response, so only errors count.
       download.done.then(() => new Promise<never>(() => {})),
     ]).finally(unwatchLeader)
@@ -296,15 +302,15 @@ async function takeSnapshot(
  * @returns stops watching
  */
 function watchLeader(api: JetStreamApi, stream: string, fail: (error: Error) => void): () => void {
-  let first: unknown
+  let firstLeader: unknown
   const timer = setInterval(async () => {
     try {
       const info = await api.optional((api) => api.request(`STREAM.INFO.${stream}`))
       if (!info) return
 
       const leader = isObject(info.cluster) ? info.cluster.leader : undefined
-      first ??= leader
-      if (leader !== first) fail(new TransferError('the stream leader changed'))
+      firstLeader ??= leader
+      if (leader !== firstLeader) fail(new TransferError('the stream leader changed'))
     } catch (error) {
       fail(
         new TransferError(`the stream cannot be reached: ${(error as Error).message}`, {
@@ -358,6 +364,7 @@ function startDownload({connection, timeout}: JetStreamApi, file: number, hooks:
     try {
       if (frame.end > frame.start) return receiveChunk(frame)
 
+      // An empty message ends the transfer, and its status says whether that is a failure.
       const {code = 0, description} = readStatus(frame) ?? {}
       if (code >= 300) {
         const hint = description?.includes('failed to get consumer state')

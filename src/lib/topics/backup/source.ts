@@ -44,7 +44,7 @@ export function openBackup(folder: string, range: Range, reporter: Reporter): Me
 async function readRange(path: string, range: Range, receiver: Receiver): Promise<void> {
   const {subject: subjects = [], from, to, last} = range
   const hasSubject = subjects.length > 0 ? matcher(subjects) : () => true
-  // A second pass needs no memory for the newest messages.
+  // For --last, the archive is read twice, so that the newest messages need not be kept in memory.
   let toSkip = last === undefined ? 0 : (await countMessages(path, hasSubject)) - last
 
   for await (const entry of readArchive(path, {reuseBuffers: true})) {

@@ -44,6 +44,7 @@ export async function openSource(
     )
   }
 
+  // The argument is not a name, so this throws an error with the rules for names.
   checkName('stream', argument)
   return openStream(argument, range, context)
 }
@@ -60,8 +61,8 @@ async function openName(
   if (!isVisibleFolder(name)) return openStream(name, range, context)
 
   const {findSavedStream, openBackup} = await import('./source.ts')
-  const saved = findSavedStream(name)
-  if (saved === undefined) return openStream(name, range, context)
+  const savedStream = findSavedStream(name)
+  if (savedStream === undefined) return openStream(name, range, context)
 
   try {
     return await openStream(name, range, {...context, select: false})
@@ -70,13 +71,13 @@ async function openName(
     if (!NO_STREAM.includes(exitCode)) throw error
 
     const path = quoteForShell(`./${name}`)
-    if (saved === name || range.follow) {
+    if (savedStream === name || range.follow) {
       const hint = `to read the backup folder instead, pass ${path}`
       throw new CliError(message, {exitCode, hint, cause: error})
     }
 
     context.reporter.inform(
-      `Reading the backup of ${saved} in ${path} instead of a stream: ${message}`,
+      `Reading the backup of ${savedStream} in ${path} instead of a stream: ${message}`,
     )
     return openBackup(name, range, context.reporter)
   }
@@ -90,6 +91,7 @@ async function openStream(
   const api = await connect()
   const stream = await pickStream(api, name, {select})
   const slice = await resolveSlice(api, stream, range, reporter)
+  // The range is empty, so there is nothing to read.
   if (!slice) return {stream}
   return {stream, read: (receiver) => readSlice(api, slice, receiver, {reporter, interrupt})}
 }

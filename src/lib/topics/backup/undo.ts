@@ -13,6 +13,7 @@ import {ResponseWait} from '#core/wire/wait.ts'
 import type {BackupDescription} from './folder.ts'
 import type {Upload} from './upload.ts'
 
+/** The pause between attempts. After a signal, it also replaces RESPONSE_MS as first timeout. */
 const PAUSE_MS = 200
 /**
  * How long to retry, unless three times `--timeout` is longer: elections in a cluster can take ten
@@ -56,7 +57,7 @@ export async function undoRestore(
 ): Promise<boolean> {
   const wasEndSent = upload.isEndSent
   let problem: Error | undefined
-  let isLate = false
+  let isPastDeadline = false
 
   const firstTimeout = signal.aborted ? PAUSE_MS : RESPONSE_MS
   const remove = (attempt: number) => {
@@ -65,7 +66,7 @@ export async function undoRestore(
   }
 
   const shouldRetry = (error: unknown) => {
-    if (isLate || error instanceof StreamChangedError) return false
+    if (isPastDeadline || error instanceof StreamChangedError) return false
     if (isDenied(error) || api.connection.isClosed()) return false
 
     if (!problem) onFirstRetry(error as Error)
@@ -74,11 +75,14 @@ export async function undoRestore(
     return true
   }
 
-  const late = deadline(signal, Math.max(REMOVE_MS, 3 * api.timeout)).then(() => {
-    isLate = true
+  const timedOut = deadline(signal, Math.max(REMOVE_MS, 3 * api.timeout)).then(() => {
+    isPastDeadline = true
     throw problem ?? new CliError('no server answered in time')
   })
-  return Promise.race([retry(remove, {timeout: Infinity, interval: PAUSE_MS, shouldRetry}), late])
+  return Promise.race([
+    retry(remove, {timeout: Infinity, interval: PAUSE_MS, shouldRetry}),
+    timedOut,
+  ])
 }
 
 /** Resolves after `limit` milliseconds, or soon after the signal is aborted. */
@@ -105,6 +109,7 @@ async function removeStream(
 ): Promise<boolean> {
   const {name} = description.config
   const find = () => ifFound(streamInfo(api, name, timeout))
+  // The verdict is the server's final response to the restore.
   if (!upload.verdict) {
     // Ends the restore, so that no stream is created later.
     const exists = (await find()) !== undefined
@@ -150,8 +155,8 @@ function isFromRestoreOrThrow(
   {config: wanted, state: saved}: BackupDescription,
 ): boolean {
   const {subjects = [], retention = 'limits', storage = 'file'} = wanted
-  const isSame = subjects.length === 0 || isDeepStrictEqual(config.subjects, subjects)
-  if (!isSame || config.retention !== retention || config.storage !== storage) return false
+  const hasSameSubjects = subjects.length === 0 || isDeepStrictEqual(config.subjects, subjects)
+  if (!hasSameSubjects || config.retention !== retention || config.storage !== storage) return false
 
   const isLater = Date.parse(state.last_ts ?? '') > Date.parse(saved.last_ts ?? '')
   const hasNewMessages = state.last_seq > saved.last_seq || (state.messages > 0 && isLater)

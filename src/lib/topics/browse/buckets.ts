@@ -113,13 +113,15 @@ export const objectBuckets = (api: JetStreamApi): BrowsePage =>
 type Key = {
   key: string
   revision: Integer
+  /** In milliseconds since the epoch. */
   created: number
   size: number
+  /** The beginning of the value, once `valueReader` has read it. */
   value?: string | undefined
 }
 
-/** Larger values (bytes) are not read for the list. */
-const MAX_VALUE = 64 * 1024
+/** Larger values are not read for the list. */
+const MAX_VALUE_BYTES = 64 * 1024
 /** Characters of a value in the list. */
 const PREVIEW = 200
 
@@ -127,7 +129,7 @@ const PREVIEW = 200
 function valueReader(api: JetStreamApi, bucket: string): (keys: Key[]) => Promise<Key[]> {
   let previews = new Map<Integer, Promise<string | undefined>>()
   const read = async ({revision, size}: Key) => {
-    if (size > MAX_VALUE) return undefined
+    if (size > MAX_VALUE_BYTES) return undefined
     const stored = await getMessage(api, toStreamName(KV, bucket), {seq: revision})
     return stored && preview(toMessage(stored).data)
   }
@@ -143,14 +145,14 @@ const preview = (data: Uint8Array): string =>
     ? Buffer.from(data).toString().slice(0, PREVIEW)
     : `${Buffer.from(data).toString('base64', 0, PREVIEW)}`
 
-/** The first keys that match a filter. */
+/** Reads up to MAX_KEYS keys. A filter without wildcards is left to the list to apply. */
 async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
   const keys = new Map<string, Key>()
-  const enough = new AbortController()
+  const limitReached = new AbortController()
   const message: Receiver['message'] = (frame, delivered) => {
     const {key, revision, created} = entryFromFrame(bucket, frame, delivered)!
     if (keys.size < MAX_KEYS) keys.set(key, {key, revision, created, size: valueSize(frame)})
-    else enough.abort()
+    else limitReached.abort()
   }
 
   const patterns = hasWildcard(filter) ? [filter] : []
@@ -158,42 +160,45 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
   await scanKeys(
     bucket,
     {message},
-    {keys: patterns, headersOnly: true, withdraw, reporter: SILENT, interrupt: enough.signal},
+    {keys: patterns, headersOnly: true, withdraw, reporter: SILENT, interrupt: limitReached.signal},
   )
   return [...keys.values()]
 }
 
-function keyPage(api: JetStreamApi, decoder: Decoder, name: string): BrowsePage {
+function keyPage(api: JetStreamApi, decoder: Decoder, bucket: string): BrowsePage {
   const source = wholeListSource<Key>({
     head: ['Key', 'Value', 'Size', 'Revision', 'Created'],
     layout: {main: 'Value', shorten: ['Key'], drop: ['Revision', 'Created', 'Size']},
     empty: 'This bucket has no keys. Press a to add one.',
     orders: {name: undefined, 'last change': ({revision}) => revision, size: ({size}) => size},
     name: ({key}) => key,
-    read: async (filter) => readKeys(await Bucket.open(api, name), filter),
-    addDetails: valueReader(api, name),
-    actions: [{key: 'a', line: `${formatCommandLine('kv put', name)} `}],
+    read: async (filter) => readKeys(await Bucket.open(api, bucket), filter),
+    addDetails: valueReader(api, bucket),
+    actions: [{key: 'a', line: `${formatCommandLine('kv put', bucket)} `}],
     item: ({key, value = '', revision, created, size}) => {
       const actions: KeyAction[] = [
-        {key: 'e', line: formatCommandLine('kv edit-value', name, key)},
-        {key: 'd', line: formatCommandLine('kv del', name, key)},
+        {key: 'e', line: formatCommandLine('kv edit-value', bucket, key)},
+        {key: 'd', line: formatCommandLine('kv del', bucket, key)},
       ]
       return {
         cells: [key, value, bytes(size), String(revision), dateTime(new Date(created))],
         actions,
         open: () =>
-          createPage(key, () => new TextView(() => describeKey(api, decoder, name, key), actions)),
+          createPage(
+            key,
+            () => new TextView(() => describeKey(api, decoder, bucket, key), actions),
+          ),
       }
     },
   })
-  return createPage(name, () => new ListView(source))
+  return createPage(bucket, () => new ListView(source))
 }
 
 /** The current value and the history of a key. */
 async function describeKey(
   api: JetStreamApi,
   decoder: Decoder,
-  name: string,
+  bucket: string,
   key: string,
 ): Promise<Text> {
   const rows: HistoryRow[] = []
@@ -203,14 +208,18 @@ async function describeKey(
     last = {...found, value: Buffer.from(found.value)}
   }
 
-  await readHistory(await Bucket.open(api, name), key, {entry, reporter: SILENT})
+  await readHistory(await Bucket.open(api, bucket), key, {entry, reporter: SILENT})
   const value =
     last?.operation === 'PUT'
       ? readable(
-          decoder.textOf({subject: `$KV.${name}.${key}`, headers: last.headers, data: last.value}),
+          decoder.textOf({
+            subject: `$KV.${bucket}.${key}`,
+            headers: last.headers,
+            data: last.value,
+          }),
         )
       : 'The key has no value.'
-  return join([value, renderHistory(name, key, rows)], '\n\n')
+  return join([value, renderHistory(bucket, key, rows)], '\n\n')
 }
 
 function objectPage(api: JetStreamApi, bucket: string): BrowsePage {

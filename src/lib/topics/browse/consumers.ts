@@ -21,11 +21,11 @@ import {TextView} from './text.ts'
 import {type BrowsePage, formatCommandLine, type KeyAction} from './view.ts'
 
 /** Number of values in the plot of a lag. */
-const PLOTTED = 15
+const PLOTTED_LAGS = 15
 
 export function consumerList(api: JetStreamApi, decoder: Decoder, stream: string): ListSource {
-  const delivered = trackRates()
-  const lags = new Map<string, number[]>()
+  const deliveryRate = trackRates()
+  const lagHistory = new Map<string, number[]>()
   const observe = createObserver(api)
   let progressProblems: HealthProblem[] = []
   return wholeListSource<ConsumerInfo>({
@@ -66,10 +66,11 @@ Press a to create one, or tab for the messages.`,
         ? findProgressProblems(await observe(createSample(info, consumers)))
         : []
 
+      // `created` is empty for a consumer that cannot be reached.
       for (const consumer of consumers.filter(({created}) => created)) {
-        lags.set(
+        lagHistory.set(
           consumer.name,
-          [...(lags.get(consumer.name) ?? []), Number(getLag(consumer))].slice(-PLOTTED),
+          [...(lagHistory.get(consumer.name) ?? []), Number(getLag(consumer))].slice(-PLOTTED_LAGS),
         )
       }
       return consumers
@@ -79,14 +80,14 @@ Press a to create one, or tab for the messages.`,
       const problem = findConsumerProblem(info, progressProblems)
       const counts = [
         formatNumber(getLag(info)),
-        sparkline(lags.get(name) ?? []),
+        sparkline(lagHistory.get(name) ?? []),
         formatNumber(info.num_ack_pending ?? 0),
         formatNumber(info.num_redelivered ?? 0),
-        formatRate(delivered(name, info.delivered?.consumer_seq ?? 0)),
+        formatRate(deliveryRate(name, info.delivered?.consumer_seq ?? 0)),
         isPush(config) ? '' : formatNumber(info.num_waiting ?? 0),
       ]
-      const state = info.created ? counts : counts.map((_, i) => (i === 0 ? 'offline' : ''))
-      const cells = [name, ...state, getLeader(cluster), describeState(problem, cluster)]
+      const figures = info.created ? counts : counts.map((_, i) => (i === 0 ? 'offline' : ''))
+      const cells = [name, ...figures, getLeader(cluster), describeState(problem, cluster)]
 
       const actions = consumerActions(info)
       return {cells, problem, actions, open: () => consumerPage(api, decoder, info, actions)}

@@ -29,8 +29,11 @@ export async function readStatistics(servers: Servers) {
 /** Sums up which servers are down, from the streams that are read and from the system account. */
 export class OutageSummary {
   private readonly servers: Servers | undefined
-  private readonly streams = new Map<string, SeenStream & {at: number}>()
+  /** Those that are offline or have a peer that is down. `at` is a `performance.now()`. */
+  private readonly affectedStreams = new Map<string, SeenStream & {at: number}>()
+  /** The servers that `readStatistics` last reported as down. */
   private down: string[] = []
+  /** The `performance.now()` from which to ask again; Infinity while a request is running. */
   private nextRequest = 0
 
   /** @param servers undefined without a user of the system account */
@@ -42,9 +45,9 @@ export class OutageSummary {
   readonly record = (name: string, stream: SeenStream = {}): void => {
     const {info, isOffline} = stream
     if (isOffline || (info && listDownPeers(info.cluster).length > 0)) {
-      this.streams.set(name, {info, isOffline, at: performance.now()})
+      this.affectedStreams.set(name, {info, isOffline, at: performance.now()})
     } else {
-      this.streams.delete(name)
+      this.affectedStreams.delete(name)
     }
   }
 
@@ -52,7 +55,7 @@ export class OutageSummary {
   describe(): Problem | undefined {
     void this.askServers()
 
-    const streams = [...this.streams]
+    const streams = [...this.affectedStreams]
       .filter(([, {at}]) => performance.now() - at < RECENT_MS)
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
     const peers = streams.flatMap(([, {info}]) => listDownPeers(info?.cluster))

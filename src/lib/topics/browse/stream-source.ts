@@ -41,8 +41,9 @@ export type StreamSnapshot = {
   name: string
   info?: StreamInfo
   consumers: ConsumerInfo[]
+  /** What is needed to tell whether the consumers make progress. */
   observation?: StreamObservation
-  /** Of a mirror. */
+  /** The stream that this one mirrors. */
   origin?: StreamInfo
   /** Messages per second. */
   rates?: {stored: number | undefined; delivered: number | undefined}
@@ -67,8 +68,8 @@ export type StreamListOptions = Pick<ListSource, 'head' | 'layout' | 'empty' | '
  */
 export function streamSource(api: JetStreamApi, options: StreamListOptions): ListSource {
   const {orders, isShown, label = String, item, onRead, ...source} = options
-  const stored = trackRates()
-  const delivered = trackRates()
+  const storeRate = trackRates()
+  const deliveryRate = trackRates()
   const observe = createObserver(api)
   const limitListing = createListingLimiter()
   const read = cacheBriefly(async (name: string) => {
@@ -76,12 +77,15 @@ export function streamSource(api: JetStreamApi, options: StreamListOptions): Lis
     onRead?.(name, stream)
     if (!stream?.info) return stream
 
-    const count = stream.consumers
+    const deliveries = stream.consumers
       .map((consumer) => consumer.delivered?.consumer_seq ?? 0)
       .reduce(plus, 0)
     return {
       ...stream,
-      rates: {stored: stored(name, stream.info.state.last_seq), delivered: delivered(name, count)},
+      rates: {
+        stored: storeRate(name, stream.info.state.last_seq),
+        delivered: deliveryRate(name, deliveries),
+      },
       observation: await observe(createSample(stream.info, stream.consumers)),
     }
   })
@@ -118,6 +122,7 @@ export function streamSource(api: JetStreamApi, options: StreamListOptions): Lis
         (name) => isShown(name) && matchesFilter(label(name), filter),
       )
       const order = wanted ?? (names.length > MAX_RANKED ? 'name' : Object.keys(orders)[0]!)
+      // The order `name` has no function, and keeps the names as they were listed.
       const ordered = orders[order] ? await rank(names, order, `${order} ${filter}`) : names
       const shown = await readAll(ordered.slice(first, first + count))
 
@@ -142,7 +147,7 @@ function cacheBriefly<T>(read: (name: string) => Promise<T>): (name: string) => 
   }
 }
 
-/** Undefined if the stream was deleted. */
+/** Undefined if the stream was deleted. A CliError becomes the `problem` of the result. */
 async function readStream(
   api: JetStreamApi,
   name: string,
@@ -168,7 +173,7 @@ async function readStream(
   }
 }
 
-/** The consumers of a stream. Those that cannot be reached have only their names. */
+/** The consumers of a stream. Those that cannot be reached have an empty `created`. */
 export async function readConsumers(api: JetStreamApi, stream: string): Promise<ConsumerInfo[]> {
   const listing = await listReachableConsumers(api, stream)
   const silent = listUnreachable(listing).map(([name]) => ({

@@ -114,11 +114,11 @@ const streamPage = (
   api: JetStreamApi,
   decoder: Decoder,
   name: string,
-  first: BrowsePage['tabs'],
+  leadingTabs: BrowsePage['tabs'],
 ): BrowsePage => ({
   title: name,
   tabs: {
-    ...first,
+    ...leadingTabs,
     Consumers: () => new ListView(consumerList(api, decoder, name)),
     Messages: () => new MessageView(api, decoder, name),
     Subjects: () => new ListView(subjectList(api, decoder, name)),
@@ -126,10 +126,10 @@ const streamPage = (
   },
 })
 
-/** A list is kept for this many times as long as it took. */
+/** A result is reused for this many times the time that reading it took. */
 const KEEP_FACTOR = 10
 
-/** Each update and each key would otherwise make the server sort all subjects again. */
+/** Each refresh and each key press would otherwise make the server sort all subjects again. */
 function throttleRead<T>(read: () => Promise<T>): () => Promise<T> {
   let last: {result: T; expires: number} | undefined
   return async () => {

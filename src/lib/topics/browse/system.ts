@@ -25,7 +25,7 @@ const sum = (
     .flatMap(({endpoints}) => endpoints.map((endpoint) => integerOrZero(endpoint[field])))
     .reduce(plus, 0)
 
-const averageTime = (service: Service): number =>
+const averageNanos = (service: Service): number =>
   Math.round(
     Number(sum(service, 'processing_time')) / Math.max(1, Number(sum(service, 'num_requests'))),
   )
@@ -56,7 +56,7 @@ export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
       name: undefined,
       requests: (service) => sum(service, 'num_requests'),
       errors: (service) => sum(service, 'num_errors'),
-      'average time': averageTime,
+      'average time': averageNanos,
     },
     name: ({name}) => name,
     async read() {
@@ -81,7 +81,7 @@ export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
         formatNumber(new Set(endpoints.map((endpoint) => endpoint.name)).size),
         formatNumber(sum(service, 'num_requests')),
         formatNumber(sum(service, 'num_errors')),
-        nanoDuration(averageTime(service)),
+        nanoDuration(averageNanos(service)),
         lastError ?? '',
       ]
       return {cells, open: () => createPage(name, () => new TextView(() => describe(name)))}
@@ -90,7 +90,7 @@ export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
   return createPage('Services', () => new ListView(source))
 }
 
-/** A server that is down has no row. */
+/** `row` has the statistics, and is absent for a server that is down. */
 type ListedServer = {name: string; row?: ReturnType<typeof serverRow>}
 
 export function serverList(servers: Servers): BrowsePage {
@@ -148,7 +148,8 @@ const MAX_CONNECTIONS = 1024
 
 /** The connections of the account, or of all accounts for a user of the system account. */
 export function connectionList(servers: Servers): BrowsePage {
-  type Row = ReturnType<typeof connectionRow> & {whole: Json}
+  /** `raw` is the connection as the server reported it. */
+  type Row = ReturnType<typeof connectionRow> & {raw: Json}
   const source = wholeListSource<Row>({
     head: ['CID', 'Name', 'Account', 'Address', 'Server', 'Uptime', 'In Msgs', 'Out Msgs', 'Subs'],
     layout: {
@@ -166,9 +167,9 @@ export function connectionList(servers: Servers): BrowsePage {
       const options = {auth: true, subscriptions: true, limit: MAX_CONNECTIONS, sort: 'msgs_to'}
       const {answers} = await collectAnswers(servers, {kind: 'CONNZ', options, onePage: true})
       return answers.flatMap(({server, data}) =>
-        (data.connections as Json[]).map((whole) => ({
-          ...connectionRow(whole, server, data.now),
-          whole,
+        (data.connections as Json[]).map((raw) => ({
+          ...connectionRow(raw, server, data.now),
+          raw,
         })),
       )
     },
@@ -185,10 +186,7 @@ export function connectionList(servers: Servers): BrowsePage {
         formatNumber(row.subscriptions),
       ],
       open: () =>
-        createPage(
-          `${row.server} ${row.cid}`,
-          () => new TextView(async () => toJson(row.whole, 2)),
-        ),
+        createPage(`${row.server} ${row.cid}`, () => new TextView(async () => toJson(row.raw, 2))),
     }),
   })
   return createPage('Connections', () => new ListView(source))

@@ -16,7 +16,7 @@ export class TextView implements View {
   private readonly read: () => Promise<Text>
   private text = ''
   private lines: string[] = []
-  private first = 0
+  private firstVisible = 0
   private height = 0
   /** The width that the lines were broken for; 0 for a new text. */
   private width = 0
@@ -27,9 +27,9 @@ export class TextView implements View {
   }
 
   get caption(): string {
-    const {first, height, lines} = this
+    const {firstVisible, height, lines} = this
     if (lines.length <= height) return ''
-    return `lines ${formatNumber(first + 1)} to ${formatNumber(first + height)} of ${formatNumber(lines.length)}`
+    return `lines ${formatNumber(firstVisible + 1)} to ${formatNumber(firstVisible + height)} of ${formatNumber(lines.length)}`
   }
 
   async load({width: columns}: Size): Promise<void> {
@@ -51,14 +51,18 @@ export class TextView implements View {
     }
 
     this.width = width
-    this.first = Math.max(0, Math.min(this.first, this.lines.length - height))
-    return this.lines.slice(this.first, this.first + height)
+    this.firstVisible = Math.max(0, Math.min(this.firstVisible, this.lines.length - height))
+    return this.lines.slice(this.firstVisible, this.firstVisible + height)
   }
 
   press(key: string, {height}: Size): boolean | undefined {
     const distance = getScrollDistance(key, height)
     if (distance === undefined) return undefined
-    this.first = Math.max(0, Math.min(this.first + distance, this.lines.length - height))
+    this.firstVisible = Math.max(
+      0,
+      Math.min(this.firstVisible + distance, this.lines.length - height),
+    )
+    // Scrolling needs no new data.
     return false
   }
 }
@@ -80,13 +84,13 @@ const MAX_BYTES = 256 * 1024
  */
 export function readable(data: Uint8Array): string {
   const body = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
-  const rest = body.length > MAX_BYTES ? `\n… ${bytes(body.length - MAX_BYTES)} more` : ''
+  const cutNote = body.length > MAX_BYTES ? `\n… ${bytes(body.length - MAX_BYTES)} more` : ''
   const shown = body.subarray(0, MAX_BYTES)
   if (body.length === 0) return '(empty)'
   if (!isUtf8(body)) {
-    return `${bytes(body.length)} that are not text, in base64:\n${shown.toString('base64')}${rest}`
+    return `${bytes(body.length)} that are not text, in base64:\n${shown.toString('base64')}${cutNote}`
   }
 
-  const value = rest ? undefined : tryJson(body.toString())
-  return typeof value === 'object' && value !== null ? toJson(value, 2) : shown.toString() + rest
+  const value = cutNote ? undefined : tryJson(body.toString())
+  return typeof value === 'object' && value !== null ? toJson(value, 2) : shown.toString() + cutNote
 }

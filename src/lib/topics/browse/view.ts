@@ -5,7 +5,7 @@ import type {Styles, Text} from '#core/output/sanitize.ts'
 /** Columns and lines of the part of the window that a view fills. */
 export type Size = {width: number; height: number}
 
-/** The keys of actions and prompts. Each has the same meaning everywhere. */
+/** The keyboard keys of actions and prompts. Each has the same meaning everywhere. */
 export const KEYS = {
   '/': 'filter',
   a: 'add',
@@ -29,8 +29,8 @@ export type ActionKey = keyof typeof KEYS
 export type KeyAction = {key: ActionKey; line: string}
 
 /**
- * A command line with existing names, which may look like flags or contain spaces. Flags belong to
- * `command`.
+ * A command line with existing names, which may look like flags or contain spaces. Put real flags
+ * into `command`: `formatCommandLine('stream edit --interactive', name)`.
  */
 export const formatCommandLine = (command: string, ...names: string[]): string =>
   [
@@ -44,6 +44,7 @@ export type Prompt = {
   key: ActionKey
   /** What to type: `sequence or time`. */
   label: string
+  /** The text that is filled in when the prompt opens. */
   initial: () => string
   /** @throws UsageError for an invalid text */
   apply: (text: string, interrupt: AbortSignal) => void | Promise<void>
@@ -74,7 +75,8 @@ export interface View {
   /** Returns no lines if there is nothing to show. */
   draw(size: Size, styles: Styles): Text[]
   /**
-   * Handles a key, and returns whether other data is needed; undefined for a key without a meaning.
+   * Handles a key, and returns whether `load` must run again; undefined for a key that the view
+   * does not know.
    */
   press(key: string, size: Size): boolean | undefined
 }

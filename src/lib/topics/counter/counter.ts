@@ -62,6 +62,7 @@ export async function readCounter(
     })
   }
 
+  // The header is JSON such as {"EU": {"hits.eu": "5"}}.
   const sources = Object.entries(readObject(header('Nats-Counter-Sources')) ?? {}).map(
     ([name, subjects]) => {
       const values = Object.entries(isObject(subjects) ? subjects : {})
@@ -108,7 +109,7 @@ export async function addTo(api: JetStreamApi, subject: string, amount: Integer)
 }
 
 /**
- * Finds the stream of a counter.
+ * Finds the stream of a counter, by `name` or else by `subject`. One of them must be given.
  *
  * @param name the stream, if the user has given one
  * @throws CliError if the server is too old (2.12) or the stream has no counters; NotFoundError (3)
@@ -119,7 +120,7 @@ export async function counterStream(
   subject?: string,
   name?: string,
 ): Promise<StreamInfo> {
-  // Its own configuration is enough, and the other requests need a meta leader.
+  // If the named stream allows counters, the requests below are skipped: they need a meta leader.
   const named = name === undefined ? undefined : await ifFound(streamInfo(api, name))
   if (named?.config.allow_msg_counter) return named
 

@@ -8,6 +8,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import type {Letter} from './letters.ts'
 import {type LetterWithMessage, mayBeStored} from './messages.ts'
 
+/** In an expression, such a field is an empty text if it is absent. */
 const OPTIONAL_TEXT: ValueType = {...TEXT, fallback: ''}
 
 const LETTER_FIELDS: {[name in keyof Letter]-?: ValueType} = {
@@ -23,7 +24,7 @@ const LETTER_FIELDS: {[name in keyof Letter]-?: ValueType} = {
   domain: OPTIONAL_TEXT,
 }
 
-/** The names of an expression are those of `dead-letters show --json`. */
+/** The fields that an expression can use are those of `dead-letters show --json`. */
 const FIELDS: {[name: string]: ValueType} = {
   ...LETTER_FIELDS,
   ...MESSAGE_FIELDS,
@@ -53,6 +54,7 @@ type Options = {
   expression?: string
   decoder?: Decoder
   reporter: Reporter
+  /** For commands that delete: doubts about the expression are errors instead of warnings. */
   isStrict: boolean
 }
 

@@ -22,10 +22,11 @@ import type {RemovalTarget} from './remove.ts'
  */
 export const HELD_STREAM = 'DEAD_LETTERS_HELD'
 
-const SUBJECT = 'Dead-Letter-Subject'
-const TIME = 'Dead-Letter-Time'
-/** In base64, so that the server does not obey them. */
-const HEADERS = 'Dead-Letter-Headers'
+// These headers keep the subject, time (ms since the epoch) and headers of the original message.
+const SUBJECT_HEADER = 'Dead-Letter-Subject'
+const TIME_HEADER = 'Dead-Letter-Time'
+/** The original headers are in base64, so that the server does not obey them. */
+const HEADERS_HEADER = 'Dead-Letter-Headers'
 
 /** The messages in HELD_STREAM. */
 export class HeldMessages {
@@ -40,10 +41,13 @@ export class HeldMessages {
   }
 
   /**
-   * Creates the stream unless it exists, with the storage and replicas of the stream that the
-   * messages come from.
+   * Creates the stream unless it exists, with the storage of the stream that the messages come
+   * from. It also gets the replicas of that stream if both are in the same domain.
    */
-  async prepare({api, config: like}: LetterOrigin, announcement: Announcement): Promise<void> {
+  async prepare(
+    {api, config: originConfig}: LetterOrigin,
+    announcement: Announcement,
+  ): Promise<void> {
     if (await ifFound(streamInfo(this.api, HELD_STREAM))) return
 
     const config = {
@@ -52,8 +56,8 @@ export class HeldMessages {
         'Messages that nats dead-letters replay has taken out of a full stream and not published yet',
       subjects: [`${this.prefix}.>`],
       discard: 'new',
-      storage: like.storage,
-      num_replicas: api === this.api ? like.num_replicas : 1,
+      storage: originConfig.storage,
+      num_replicas: api === this.api ? originConfig.num_replicas : 1,
     }
     await createStream(this.api, {config, open: ['max_bytes', 'num_replicas']}, announcement)
   }
@@ -66,9 +70,9 @@ export class HeldMessages {
   async add(letter: Letter, {message, time}: StreamMessage): Promise<RemovalTarget> {
     const subject = this.toSubject(letter)
     const headers: HeaderList = [
-      [SUBJECT, message.subject],
-      [TIME, String(Math.floor(time))],
-      [HEADERS, encodeHeaders(message.headers)?.toString('base64') ?? ''],
+      [SUBJECT_HEADER, message.subject],
+      [TIME_HEADER, String(Math.floor(time))],
+      [HEADERS_HEADER, encodeHeaders(message.headers)?.toString('base64') ?? ''],
     ]
     const {seq} = await publishOne(
       this.api,
@@ -100,14 +104,14 @@ export class HeldMessages {
 
     const {headers, data} = toMessage(stored)
     const fields = new Map(headers)
-    const block = Buffer.from(fields.get(HEADERS) ?? '', 'base64')
+    const block = Buffer.from(fields.get(HEADERS_HEADER) ?? '', 'base64')
     const message = {
-      subject: fields.get(SUBJECT) ?? '',
+      subject: fields.get(SUBJECT_HEADER) ?? '',
       data,
       ...(block.length > 0 && {headers: decodeHeaders(block)}),
     }
     return {
-      message: {message, sequence: letter.sequence, time: Number(fields.get(TIME))},
+      message: {message, sequence: letter.sequence, time: Number(fields.get(TIME_HEADER))},
       place: {api: this.api, stream: HELD_STREAM, sequence: stored.seq},
     }
   }
@@ -117,6 +121,7 @@ export class HeldMessages {
     return new Set(subjects?.map(({name}) => name))
   }
 
+  /** `$DEAD_LETTERS.OUR_DOMAIN.ITS_DOMAIN.STREAM.SEQUENCE`, with `_` for no domain. */
   private toSubject({domain = '_', stream, sequence}: Letter): string {
     return `${this.prefix}.${domain}.${stream}.${sequence}`
   }

@@ -76,7 +76,7 @@ export async function findStores(
   return stores
 }
 
-/** Reads all dead letters, the oldest first. */
+/** Reads all dead letters, store by store, and the oldest of each store first. */
 export async function readLetters(
   api: JetStreamApi,
   stores: StreamInfo[],

@@ -65,7 +65,10 @@ export type RemovalTarget = {
   api: JetStreamApi
   stream: string
   sequence: Integer
-  /** In milliseconds since the epoch. A later message with this sequence is another one. */
+  /**
+   * In milliseconds since the epoch. A later message with this sequence is another one. Without
+   * this time, a failed deletion is not repeated.
+   */
   storedBefore?: number
 }
 
@@ -78,15 +81,16 @@ export const toLetterTarget = (api: JetStreamApi, letter: Letter): RemovalTarget
 
 /**
  * Deletes a message. Another command may have deleted it already. A request without a response is
- * repeated if it is still the same message: a stream in memory starts again with its server.
+ * repeated if it is still the same message: a stream in memory uses its sequences anew after its
+ * server restarts.
  */
 export async function removeMessage(
   target: RemovalTarget,
   announcement: Announcement,
 ): Promise<void> {
   const {api, stream, sequence: seq, storedBefore} = target
-  const attempt = async (number: number) => {
-    if (number > 1) {
+  const attempt = async (attemptNumber: number) => {
+    if (attemptNumber > 1) {
       checkLiveness(api.connection)
       const stored = await getMessage(api, stream, {seq})
       if (!stored) return
@@ -113,6 +117,7 @@ async function removeOnce(
   try {
     await deleteMessage(api, stream, {seq, no_erase: true}, announcement)
   } catch (error) {
+    // An error of the API does not matter if the message is gone.
     if (!(error instanceof ApiError) || (await getMessage(api, stream, {seq}))) throw error
   }
 }

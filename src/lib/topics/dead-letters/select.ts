@@ -90,7 +90,7 @@ export function needSelection({
 export type Selected = {
   /** The streams with dead letters. */
   stores: StreamInfo[]
-  /** All dead letters. */
+  /** All dead letters, including those that are not selected. */
   all: Letter[]
   /** Returns the selected dead letters with their messages. */
   read(): AsyncGenerator<LetterWithMessage>
@@ -130,23 +130,23 @@ export function selector(
 
     const all = await readLetters(api, stores, reporter)
     const now = serverClock(stores[0])
-    const start = since === undefined ? 0 : now - since
+    const earliest = since === undefined ? 0 : now - since
     const letters = (ids.length > 0 ? withIds(all, ids) : all).filter(
       (letter) =>
         (stream === undefined || letter.stream === stream) &&
         (consumer === undefined || letter.consumer === consumer) &&
-        Date.parse(letter.given_up) >= start,
+        Date.parse(letter.given_up) >= earliest,
     )
     return {stores, all, read: () => readMatching(api, letters, filter, now, reporter)}
   }
 }
 
 function withIds(letters: Letter[], ids: Integer[]): Letter[] {
-  const wanted = new Set(ids)
-  const found = letters.filter(({id}) => wanted.delete(id))
-  if (wanted.size === 0) return found
+  const unseenIds = new Set(ids)
+  const found = letters.filter(({id}) => unseenIds.delete(id))
+  if (unseenIds.size === 0) return found
   throw new NotFoundError(
-    `no dead letter has the ID ${[...wanted].join(', ')}`,
+    `no dead letter has the ID ${[...unseenIds].join(', ')}`,
     'to list the IDs, run `nats dead-letters ls`',
   )
 }

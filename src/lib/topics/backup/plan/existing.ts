@@ -41,10 +41,10 @@ export async function findExisting(
     }
   }
 
-  const hasNewer = info.state.messages > 0 && isAfterBackup(info.state.last_ts, backup)
+  const hasNewerMessages = info.state.messages > 0 && isAfterBackup(info.state.last_ts, backup)
   const error = conflict(
     `Stream "${name}" already exists, but is incomplete: it has ${counted(info.state.messages, 'message')}, and the end of the backup is missing. An earlier restore may have been interrupted`,
-    `check with \`${shellLine`nats stream info ${name}`}\` that no other restore is adding messages, ${describeRemoval(backup, hasNewer)}`,
+    `check with \`${shellLine`nats stream info ${name}`}\` that no other restore is adding messages, ${describeRemoval(backup, hasNewerMessages)}`,
   )
   return {isPartial: true, error}
 }
@@ -53,11 +53,11 @@ export async function findExisting(
  * The advice for an incomplete stream, to which others may have published. Its replicas can differ:
  * a consumer reads any of them, but a backup comes from the leader.
  */
-export function describeRemoval({config}: BackupDescription, hasNewer: boolean): string {
+export function describeRemoval({config}: BackupDescription, hasNewerMessages: boolean): string {
   // A backup replaces the one in its folder, so each hint names another.
   const folder = `${config.name}-newer-${new Date().toISOString().replace(/\W/g, '')}`
   const backUp = shellLine`nats backup stream ${config.name} ${folder}`
-  const save = hasNewer ? `save its newer messages with \`${backUp}\`, ` : ''
+  const save = hasNewerMessages ? `save its newer messages with \`${backUp}\`, ` : ''
   return `${save}delete it with \`${shellLine`nats stream rm ${config.name}`}\`, and restore again`
 }
 
@@ -91,6 +91,7 @@ export function isReplacedByPeers(
   return state.messages === 0 ? state.last_seq < end : state.first_seq <= end
 }
 
+/** Whether a consumer is durable, does not expire, and does not feed a mirror or source. */
 const isLasting = (config: ConsumerConfig): boolean =>
   Boolean(config.durable_name) && !config.inactive_threshold && !config.sourcing
 
@@ -143,6 +144,7 @@ async function mayBePartial(
   backup: BackupDescription,
 ): Promise<boolean> {
   const {state: saved} = backup
+  // A backup without messages still restores its last sequence.
   if (saved.messages === 0) return state.last_seq === 0 && saved.last_seq > 0
   if (!isTime(saved.last_ts)) return false
   if (state.messages === 0) {

@@ -16,6 +16,7 @@ import type {DropReason, RestoredContents} from './contents.ts'
 import {estimateExpired} from './expiry.ts'
 import type {LimitLoss} from './limits.ts'
 
+/** Each description is a phrase about the stream, such as `deletes 3 messages that …`. */
 export type RestoreLoss = {loss: Loss; descriptions: string[]}
 
 const KEEP_OLD = 'to keep them, restore the stream with a higher max_age in --config'
@@ -45,7 +46,10 @@ export function describeDropped(
   }
 }
 
-/** For the older format, whose messages are not known. */
+/**
+ * For the older format, whose messages are not known. `backup` has the configuration to restore
+ * with, and `saved` is the one that the stream had.
+ */
 export function estimateDropped(backup: BackupDescription, saved: StreamConfig): RestoreLoss {
   const {messages, consumer_count: consumers} = backup.state
   const {retention} = backup.config
@@ -78,14 +82,14 @@ export function estimateDropped(backup: BackupDescription, saved: StreamConfig):
 export function addLimitLoss(
   dropped: RestoreLoss,
   {loss, limits}: LimitLoss,
-  messages: Integer,
+  messagesInBackup: Integer,
 ): RestoreLoss {
   if (loss.messages === 0) return dropped
 
   const count = `${loss.estimated ? 'at most ' : ''}${counted(loss.messages, 'message')}`
   const description = `deletes ${count} of the backup because of ${joinWithAnd(limits)}; to keep them, restore the stream with higher limits in --config`
   return {
-    loss: mergeLosses([dropped.loss, loss], messages),
+    loss: mergeLosses([dropped.loss, loss], messagesInBackup),
     descriptions: [...dropped.descriptions, description],
   }
 }

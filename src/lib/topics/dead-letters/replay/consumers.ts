@@ -12,7 +12,7 @@ import {SubjectIndex} from '#core/message/subject-index.ts'
 import {listLetters, originKey, type ReplayCopy} from './copies.ts'
 import type {CopyPlace} from './places.ts'
 
-/** The consumers of the streams that store some copies. */
+/** The consumers of the streams that will store the copies that a replay publishes. */
 export class Consumers {
   /** Why consumers may be missing, by the key of their stream. */
   readonly gaps = new Map<string, string>()
@@ -22,9 +22,9 @@ export class Consumers {
   static async read(copies: ReplayCopy[]): Promise<Consumers> {
     const consumers = new Consumers()
     const places = new Map(copies.flatMap((copy) => copy.places).map((place) => [place.key, place]))
-    const byStream = groupBy(copies.flatMap(listLetters), ({stream}) => stream)
+    const lettersByStream = groupBy(copies.flatMap(listLetters), ({stream}) => stream)
     await mapConcurrently([...places.values()], CONCURRENCY.tasks, (place) => {
-      const letters = byStream.get(place.stream.config.name) ?? []
+      const letters = lettersByStream.get(place.stream.config.name) ?? []
       return consumers.readStream(place, new Set(letters.map(({consumer}) => consumer)))
     })
     return consumers
@@ -35,9 +35,9 @@ export class Consumers {
     if (stream.state.consumer_count === 0) return
     const {name} = stream.config
     const listing = await api.ifPermitted((api) => listReachableConsumers(api, name))
-    const [silent] = listing ? listUnreachable(listing) : []
+    const [unreachable] = listing ? listUnreachable(listing) : []
     if (!listing) this.gaps.set(key, `not permitted to list the consumers of ${name}`)
-    if (silent) this.gaps.set(key, `consumer ${name} > ${silent.join(' ')}`)
+    if (unreachable) this.gaps.set(key, `consumer ${name} > ${unreachable.join(' ')}`)
 
     const readOne = (consumer: string) =>
       this.limit(() => api.ifPermitted((api) => ifFound(consumerInfo(api, name, consumer))))
@@ -55,7 +55,7 @@ export class Consumers {
     return [...new Set(this.byStream.get(key)?.overlapping(subject))]
   }
 
-  /** The consumers of clients that get a copy. */
+  /** Like `findAll`, but without the servers' own consumers for mirrors and sources. */
   find(place: CopyPlace): ListedConsumer[] {
     return this.findAll(place).filter(({config}) => !config.sourcing && !config.direct)
   }
@@ -67,13 +67,13 @@ export type OtherConsumer = {stream: string; consumer: string; messages: number}
 export function listOtherConsumers(copies: ReplayCopy[], consumers: Consumers): OtherConsumer[] {
   const others = new Map<string, OtherConsumer>()
   for (const {places, originals} of copies) {
-    const failed = originals.flatMap((one) =>
+    const gaveUpKeys = originals.flatMap((one) =>
       one.letters.map(({consumer}) => `${originKey(one)} ${consumer}`),
     )
     for (const place of places) {
       for (const {name} of consumers.find(place)) {
         const key = `${place.key} ${name}`
-        if (failed.includes(key)) continue
+        if (gaveUpKeys.includes(key)) continue
 
         const other = others.get(key) ?? {
           stream: place.stream.config.name,

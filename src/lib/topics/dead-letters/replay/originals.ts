@@ -17,6 +17,7 @@ export type OriginalPosition = {
   config: StreamConfig
   sequence: Integer
   subject: string
+  /** When it was stored, in milliseconds since the epoch. */
   time: number
   /** The message that the stream has copied, by a mirror or source. */
   source?: {stream: string; sequence: Integer}
@@ -26,17 +27,17 @@ export type OriginalPosition = {
 export type OriginalMessage = OriginalPosition & {
   letters: [Letter, ...Letter[]]
   origin: LetterOrigin
-  /** Of the body. */
+  /** The SHA-256 hash of the body, in base64. */
   digest: string
   /** Bytes of the headers and body, at least. */
   size: number
-  /** Bytes of the headers and body of a copy, without the value of its ID. */
+  /** Bytes of the headers and body of the copy to publish, without the value of its Nats-Msg-Id. */
   copySize: number
   /** The names of headers that instruct the server. */
   instructions: string[]
-  /** Set if an earlier run has taken it out of its stream. */
+  /** Where it is in HELD_STREAM, if an earlier replay has taken it out of its stream. */
   held?: RemovalTarget
-  /** Set if an earlier run has published its copy, and deleted it. */
+  /** Set if an earlier replay has published the copy, and the original is gone. */
   isPublished?: boolean
 }
 
@@ -100,11 +101,14 @@ function toPosition(
   const position = {config, sequence, subject: message.subject, time}
   if (config.mirror) return {...position, source: {stream: config.mirror.name, sequence}}
 
-  // The name of a stream of another account or domain has a suffix here.
+  // The header begins with the stream and the sequence: `ORDERS 12`. The name of a stream of
+  // another account or domain has a suffix here.
   const [, header = ''] = message.headers?.findLast(([name]) => name === 'Nats-Stream-Source') ?? []
   const [stream = '', number = ''] = header.split(' ')
-  const inSource = parseInteger(number)
-  return inSource === undefined ? position : {...position, source: {stream, sequence: inSource}}
+  const sourceSequence = parseInteger(number)
+  return sourceSequence === undefined
+    ? position
+    : {...position, source: {stream, sequence: sourceSequence}}
 }
 
 /**
@@ -114,8 +118,8 @@ function toPosition(
  */
 export async function findFirstPosition(routes: Routes, original: OriginalMessage) {
   let first: OriginalPosition = original
-  const passed = new Set([first.config.name])
-  while (first.source && !passed.has(first.source.stream)) {
+  const visitedStreams = new Set([first.config.name])
+  while (first.source && !visitedStreams.has(first.source.stream)) {
     const {stream, sequence: seq} = first.source
     const isLocal = listLocalSources(first.config).some(({name}) => name === stream)
     const config = isLocal ? routes.stream(stream)?.config : undefined
@@ -131,8 +135,8 @@ export async function findFirstPosition(routes: Routes, original: OriginalMessag
       break
     }
     first = toPosition(config, stored)
-    passed.add(stream)
+    visitedStreams.add(stream)
   }
 
-  return {first, steps: passed.size - 1}
+  return {first, steps: visitedStreams.size - 1}
 }

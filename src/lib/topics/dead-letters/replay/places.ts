@@ -9,18 +9,18 @@ import {
 import {type LetterOrigin, streamKey} from '../origin.ts'
 
 /**
- * A stream that stores a copy. `key` identifies the stream, `source` that from which it takes the
- * copy.
+ * A stream that stores a copy, the message that a replay publishes. `key` is its `streamKey`, and
+ * `source` is the key of the stream from which it takes the copy by a mirror or source.
  */
 export type CopyPlace = Destination & {api: JetStreamApi; key: string; source?: string}
 
 /** The streams of our domain, and of those that dead letters come from. */
 export class Places {
-  private readonly byPrefix: Map<string, Routes>
+  private readonly routesByApiPrefix: Map<string, Routes>
   private readonly cache = new Map<string, CopyPlace[]>()
 
   private constructor(routes: Routes[]) {
-    this.byPrefix = new Map(routes.map((one) => [one.api.prefix, one]))
+    this.routesByApiPrefix = new Map(routes.map((one) => [one.api.prefix, one]))
   }
 
   static async read(api: JetStreamApi, origins: LetterOrigin[]): Promise<Places> {
@@ -36,7 +36,7 @@ export class Places {
   }
 
   get domains(): Routes[] {
-    return [...this.byPrefix.values()]
+    return [...this.routesByApiPrefix.values()]
   }
 
   /** Why streams may be missing. */
@@ -45,14 +45,14 @@ export class Places {
   }
 
   routes({api}: LetterOrigin): Routes {
-    const routes = this.byPrefix.get(api.prefix)
+    const routes = this.routesByApiPrefix.get(api.prefix)
     if (!routes) throw new Error(`the streams of ${api.prefix} were not read`)
     return routes
   }
 
   /**
-   * The streams that store a subject. The first one acknowledges it, in the domain of `origin` if
-   * there is one.
+   * The streams that store a subject, beginning with those in the domain of `origin`. The first one
+   * acknowledges a published message.
    */
   find(origin: LetterOrigin, subject: string): CopyPlace[] {
     const cacheKey = `${origin.api.prefix} ${subject}`

@@ -78,9 +78,9 @@ export function listRefused({refused}: Plan): [ReplayCopy, Unresolved][] {
 }
 
 /** `12 messages again (also received by ORDERS > MAIL), and delete 3 originals from ORDERS` */
-export function describeReplay(plan: Plan, to: string | undefined): string {
-  const target = to === undefined ? '' : ` to ${to}`
-  const others = plan.otherConsumers.length > 0 ? ` (${describeOthers(plan, to)})` : ''
+export function describeReplay(plan: Plan, toSubject: string | undefined): string {
+  const target = toSubject === undefined ? '' : ` to ${toSubject}`
+  const others = plan.otherConsumers.length > 0 ? ` (${describeOthers(plan, toSubject)})` : ''
 
   const originals = listDeleted(plan)
   const deletions = plan.losses.map(describeEffect)
@@ -93,9 +93,9 @@ export function describeReplay(plan: Plan, to: string | undefined): string {
 }
 
 /** `also received by ORDERS > MAIL` */
-export function describeOthers({otherConsumers}: Plan, to: string | undefined): string {
+export function describeOthers({otherConsumers}: Plan, toSubject: string | undefined): string {
   const names = shortList(otherConsumers.map(({stream, consumer}) => `${stream} > ${consumer}`))
-  return `${to === undefined ? 'also ' : ''}received by ${names.join(', ')}`
+  return `${toSubject === undefined ? 'also ' : ''}received by ${names.join(', ')}`
 }
 
 /** `3 originals from ORDERS` */
@@ -123,6 +123,7 @@ function describeIds(letters: Letter[], hasSeveralStores: boolean): string {
   return `${letters.length === 1 ? 'ID' : 'IDs'} ${parts.join(', ')}`
 }
 
+/** The text about a number of messages whose letters remain, by the value of `published`. */
 const OUTCOMES = {
   no: (count: number) => `${counted(count, 'message')} not published`,
   unknown: (count: number) => `${counted(count, 'message')} possibly published`,
@@ -130,7 +131,7 @@ const OUTCOMES = {
     `${counted(count, 'published message')} not removed from the dead letters`,
 }
 
-const describeDeleted = (count: number) =>
+const describeGone = (count: number) =>
   `${counted(count, 'message')} ${GONE}: probably acknowledged too late by a slow worker, or else published by an earlier run`
 
 /** The consumer has not seen whether a worker finished a message after its last ack wait. */
@@ -221,11 +222,11 @@ export function createUnpublishedError(
   result: object,
 ): CliError | undefined {
   const problems = listProblems(missing)
-  const deleted = listProblems(missing.filter(({mayBePublished}) => mayBePublished)).length
-  const unpublished = failed + refused.size + problems.length - deleted
+  const gone = listProblems(missing.filter(({mayBePublished}) => mayBePublished)).length
+  const unpublished = failed + refused.size + problems.length - gone
   const parts: string[] = []
   if (unpublished > 0) parts.push(OUTCOMES.no(unpublished))
-  if (deleted > 0) parts.push(describeDeleted(deleted))
+  if (gone > 0) parts.push(describeGone(gone))
   if (parts.length === 0) return undefined
 
   const hint = problems.every(mayBeStored) ? TRY_AGAIN : DROP_MISSING

@@ -16,11 +16,9 @@ import {originKey, type ReplayCopy} from './copies.ts'
 import {digestBody} from './originals.ts'
 import type {CopyPlace} from './places.ts'
 
-/**
- * How many of the newest messages are searched with a consumer, and with a request for each. Both
- * take seconds.
- */
+/** How many of the newest messages are searched with a consumer. That takes seconds. */
 const MAX_READ = 1_000_000
+/** The same for work queues and interest streams, where each message needs a request. */
 export const MAX_REQUESTED = 100_000
 
 /** A copy, and where to look for it. */
@@ -42,11 +40,12 @@ export async function findEarlierCopies(
   reporter: Reporter,
 ): Promise<Set<ReplayCopy>> {
   const found = new Set(copies.filter(({originals}) => originals.some((one) => one.isPublished)))
-  const open = copies.filter((copy) => !found.has(copy))
-  const all = open.flatMap((copy) => {
-    const [entry] = copy.places
+  const notFound = copies.filter((copy) => !found.has(copy))
+  const all = notFound.flatMap((copy) => {
+    const [acknowledging] = copy.places
     // Other streams can take the copy out of a work queue or interest stream.
-    const places = entry.stream.config.retention === 'limits' ? [entry] : copy.places
+    const places =
+      acknowledging.stream.config.retention === 'limits' ? [acknowledging] : copy.places
     return places.map((place) => ({copy, place}))
   })
 
@@ -55,11 +54,14 @@ export async function findEarlierCopies(
     if (state.messages === 0 || Date.parse(state.last_ts ?? '') < findEarliestTime(wanted)) continue
 
     const first = wanted.map(findLowestSequence).reduce(minInteger)
-    const most = config.retention === 'limits' ? MAX_READ : MAX_REQUESTED
-    const from = state.messages > most ? maxInteger(first, minus(state.last_seq, most - 1)) : first
+    const maxSearched = config.retention === 'limits' ? MAX_READ : MAX_REQUESTED
+    const from =
+      state.messages > maxSearched
+        ? maxInteger(first, minus(state.last_seq, maxSearched - 1))
+        : first
     if (from > first) {
       reporter.inform(
-        `Only the newest ${counted(most, 'message')} in ${config.name} are checked for duplicates from an earlier replay`,
+        `Only the newest ${counted(maxSearched, 'message')} in ${config.name} are checked for duplicates from an earlier replay`,
       )
     }
     for (const copy of await searchStream(wanted, {from, to: state.last_seq}, reporter)) {
@@ -102,12 +104,15 @@ export async function searchStream(
   }
 
   const {name, retention} = place.stream.config
+  // Work queues allow no other consumer, and on old servers one would delete messages of an
+  // interest stream.
   if (retention !== 'limits') {
     await requestEach(place, filter, range, check)
     return found
   }
 
   const sequences: Integer[] = []
+  // The ID of a copy begins with `dead-letter:`, so headers without that text are not decoded.
   const message: Receiver['message'] = ({headers}, {sequence}) => {
     if (
       headers.includes('dead-letter:') &&

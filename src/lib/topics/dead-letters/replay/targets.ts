@@ -17,7 +17,10 @@ import type {CopyPlace} from './places.ts'
 
 const OTHER_SUBJECT = 'choose another subject with --to'
 
-/** @throws CliError if one of the messages is a value, which its copy would replace or change */
+/**
+ * @throws CliError if a message is from a system stream, such as a bucket, or is a counter: its
+ *   copy would replace or change the current value
+ */
 export function checkNoValues(originals: OriginalMessage[]): void {
   const value = originals.find(
     ({config}) => isSystemStream(config.name) || config.allow_msg_counter,
@@ -37,8 +40,11 @@ export function checkNoValues(originals: OriginalMessage[]): void {
  * gave up, and those that take it out of one of these by a mirror or source.
  */
 export function listEssential(copy: ReplayCopy, consumers: Consumers): CopyPlace[] {
-  const failed = copy.isRedirected ? [] : copy.originals.map(originKey)
-  const essential = new Set(copy.places.filter((place, i) => i === 0 || failed.includes(place.key)))
+  const originKeys = copy.isRedirected ? [] : copy.originals.map(originKey)
+  const essential = new Set(
+    copy.places.filter((place, i) => i === 0 || originKeys.includes(place.key)),
+  )
+  // The loop also visits the places that it adds.
   for (const place of essential) {
     const {retention} = place.stream.config
     const passesOn =
@@ -49,6 +55,7 @@ export function listEssential(copy: ReplayCopy, consumers: Consumers): CopyPlace
   return [...essential]
 }
 
+/** The streams that take the copy from a place by a mirror or source. */
 const listFollowers = ({places}: ReplayCopy, {key}: CopyPlace) =>
   places.filter(({source}) => source === key)
 
@@ -58,13 +65,13 @@ const listFollowers = ({places}: ReplayCopy, {key}: CopyPlace) =>
  */
 export async function checkTargets(copies: ReplayCopy[], consumers: Consumers): Promise<void> {
   for (const copy of copies) {
-    checkEntry(copy.places[0])
-    for (const place of listEssential(copy, consumers)) checkKeeps(copy, place, consumers)
+    checkAcknowledgingStream(copy.places[0])
+    for (const place of listEssential(copy, consumers)) checkKeepsCopy(copy, place, consumers)
   }
   await checkNoSchedules(new Set(copies.map(({places}) => places[0])))
 }
 
-function checkEntry({stream: {config}}: CopyPlace): void {
+function checkAcknowledgingStream({stream: {config}}: CopyPlace): void {
   const {name} = config
   if (isSystemStream(name) || config.allow_msg_counter) {
     throw refuse(`stream ${name} stores values, which the messages would change`, OTHER_SUBJECT)
@@ -80,7 +87,7 @@ function checkEntry({stream: {config}}: CopyPlace): void {
   }
 }
 
-function checkKeeps(copy: ReplayCopy, place: CopyPlace, consumers: Consumers): void {
+function checkKeepsCopy(copy: ReplayCopy, place: CopyPlace, consumers: Consumers): void {
   const {config} = place.stream
   if (hasWildcard(place.subject)) {
     throw refuse(

@@ -102,6 +102,7 @@ function run(
   {configuration = {}, reads = 'variables of servers', ...check}: AuditCheck,
   facts: AuditFacts,
 ): Checked {
+  // `reads` names the part of the archive that the check needs.
   if (!facts.parts.has(reads)) return ['SKIP', [`the archive has no ${reads}`]]
 
   const values = Object.entries(configuration).map(([name, {default: value, unit}]) => [
@@ -138,15 +139,21 @@ function countOutcomes(checks: Result[]): Analysis['outcomes'] {
   }
 }
 
-const CHECK: CheckInfo = {code: '', suite: '', name: '', description: '', configuration: {}}
-const RESULT = {check: CHECK, outcome: 0, outcome_string: '', examples: {examples: [''], more: 0}}
-const ANALYSIS = {
+// The shape of a saved report, for `fitToModel`. The values are the defaults of missing fields.
+const CHECK_MODEL: CheckInfo = {code: '', suite: '', name: '', description: '', configuration: {}}
+const RESULT_MODEL = {
+  check: CHECK_MODEL,
+  outcome: 0,
+  outcome_string: '',
+  examples: {examples: [''], more: 0},
+}
+const ANALYSIS_MODEL = {
   type: '',
   time: '',
   metadata: METADATA_MODEL,
   skipped_checks: [''],
   skipped_suites: [''],
-  checks: [RESULT],
+  checks: [RESULT_MODEL],
 }
 
 /**
@@ -160,7 +167,7 @@ export function parseAnalysis(text: string, file: string, maxExamples: number): 
     throw new CliError(`${quote(file)} is not a saved audit report`)
   }
 
-  const analysis = fitToModel(saved, ANALYSIS)
+  const analysis = fitToModel(saved, ANALYSIS_MODEL)
   const checks = analysis.checks.map((result) => ({
     ...result,
     examples: limitExamples(result.examples, maxExamples),
@@ -168,7 +175,7 @@ export function parseAnalysis(text: string, file: string, maxExamples: number): 
   return {...analysis, checks, outcomes: countOutcomes(checks)}
 }
 
-const ORDER = ['FAIL', 'WARN', 'PASS', 'SKIP'] as const
+const SUMMARY_ORDER = ['FAIL', 'WARN', 'PASS', 'SKIP'] as const
 
 function formatExamples({examples, more}: Result['examples']): string[] {
   return [...(examples ?? []), ...(more ? [`and ${counted(more, 'other')}`] : [])]
@@ -204,7 +211,7 @@ export async function renderAnalysis(name: string, analysis: Analysis): Promise<
     },
     {
       title: 'Summary of Checks',
-      rows: ORDER.map((outcome) => [outcome, analysis.outcomes[outcome]]),
+      rows: SUMMARY_ORDER.map((outcome) => [outcome, analysis.outcomes[outcome]]),
     },
   ])
 
@@ -212,39 +219,40 @@ export async function renderAnalysis(name: string, analysis: Analysis): Promise<
   return join([head, ...results, ...(results.at(-1) === '' ? [] : ['']), summary], '\n')
 }
 
-/** Escapes Markdown and HTML. */
-const cell = (text: string) => text.replace(/[\\`*_{}[\]<>|#]/g, '\\$&').replaceAll('\n', ' ')
+/** Escapes Markdown and HTML, and puts the text on one line. */
+const escapeMarkup = (text: string) =>
+  text.replace(/[\\`*_{}[\]<>|#]/g, '\\$&').replaceAll('\n', ' ')
 
 export function renderMarkdown(analysis: Analysis): string {
   const {metadata, time, checks} = analysis
   const {connect_url: url, user_name: user, capture_timestamp: captured} = metadata
   const suites = [...new Set(checks.map(({check}) => check.suite))]
-  const problems = metadata.problems.map((problem) => `- ${cell(describeProblem(problem))}`)
+  const problems = metadata.problems.map((problem) => `- ${escapeMarkup(describeProblem(problem))}`)
 
   return [
     `# NATS Audit Report produced ${localTime(time)}`,
     '',
     '## Connection Details',
     '',
-    `Report generated using archive from **${cell(url)}** by **${cell(user)}** created **${localTime(captured)}**`,
+    `Report generated using archive from **${escapeMarkup(url)}** by **${escapeMarkup(user)}** created **${localTime(captured)}**`,
     ...(metadata.complete ? [] : ['', 'The archive is incomplete:', '', ...problems]),
     '',
     '## Report Summary',
     '',
     '|Status|Count|',
     '|------|-----|',
-    ...ORDER.map((outcome) => `|${outcome}|${analysis.outcomes[outcome]}|`),
+    ...SUMMARY_ORDER.map((outcome) => `|${outcome}|${analysis.outcomes[outcome]}|`),
     '',
     '## Results',
     ...suites.flatMap((suite) => [
-      `### Check Suite: ${cell(suite)}`,
+      `### Check Suite: ${escapeMarkup(suite)}`,
       ...checks.filter(({check}) => check.suite === suite).flatMap(resultInMarkdown),
     ]),
   ].join('\n')
 }
 
 function resultInMarkdown({check, outcome_string: outcome, examples}: Result): string[] {
-  const rows = formatExamples(examples).map((line, i) => `|${i + 1}|${cell(line)}|`)
+  const rows = formatExamples(examples).map((line, i) => `|${i + 1}|${escapeMarkup(line)}|`)
   const table = rows.length > 0 ? ['|#|Example|', '|-|-------|', ...rows, ''] : []
-  return [`#### ${cell(check.name)}`, '', `Outcome: **${outcome}**`, '', ...table]
+  return [`#### ${escapeMarkup(check.name)}`, '', `Outcome: **${outcome}**`, '', ...table]
 }
