@@ -80,7 +80,7 @@ export default class ShellCommand extends NatsCommand {
       const editor = createLineEditor(shell)
       this.editor = editor
 
-      // Each context has its own prompt and history.
+      // Each context has its own prompt and history. `place` is its name, or a server's address.
       while (isOpen && shell.place === place) {
         for (const text of shell.takeContextNotices()) editor.notice(text)
         const command = await readCommand(editor)
@@ -105,23 +105,26 @@ export default class ShellCommand extends NatsCommand {
   ) {
     const input = file === undefined ? openStdin() : createReadStream(file)
     const reader = new CommandReader()
-    let number = 0
+    let lineNumber = 0
 
-    let begun = 0
-    let failed = 0
+    // A command can span several lines, and is reported by its first one.
+    let commandStartLine = 0
+    let failures = 0
+    /** The line of a command that failed to switch to another server. */
     let failedSwitch: number | undefined
     const run = async (command: string) => {
+      // After a failed switch, only comments and blank lines may follow.
       if (failedSwitch !== undefined && !/^\s*(#|$)/.test(command)) throw switchError(failedSwitch)
 
       const code = await shell.run(command)
-      if (shell.hasFailedSwitch) failedSwitch = begun
+      if (shell.hasFailedSwitch) failedSwitch = commandStartLine
       if (shell.signal) throw new Exit(toExitCode(shell.signal))
 
       for (const text of shell.takeContextNotices()) this.inform(text)
       if (code === 'exit' || code === 0) return code
 
-      failed++
-      const message = `line ${begun} ended with exit code ${code}`
+      failures++
+      const message = `line ${commandStartLine} ended with exit code ${code}`
       if (!keepGoing) throw new CliError(message, {exitCode: code, kind: 'passed on'})
 
       this.inform(message)
@@ -130,14 +133,14 @@ export default class ShellCommand extends NatsCommand {
 
     const throwIfLinesFailed = () => {
       // A number after `exit` takes precedence.
-      if (failed === 0 || shell.exitCode !== undefined) return
-      throw new CliError(`${failed} of ${number} lines failed`, {exitCode: ExitCode.Partial})
+      if (failures === 0 || shell.exitCode !== undefined) return
+      throw new CliError(`${failures} of ${lineNumber} lines failed`, {exitCode: ExitCode.Partial})
     }
 
     for await (const lines of readLines(toUtf8(input), MAX_LINE_BYTES)) {
       for (const line of lines) {
-        number++
-        if (!reader.isOpen) begun = number
+        lineNumber++
+        if (!reader.isOpen) commandStartLine = lineNumber
         const command = reader.add(line.toString().replace(/\r$/, ''))
         if (command !== undefined && (await run(command)) === 'exit') return throwIfLinesFailed()
       }
@@ -159,7 +162,7 @@ const switchError = (line: number) =>
 /**
  * Reads lines until they are a whole command.
  *
- * @returns undefined if there is none
+ * @returns undefined if the editor gives no further line
  */
 async function readCommand(editor: LineEditor): Promise<string | undefined> {
   const reader = new CommandReader()

@@ -148,7 +148,7 @@ export default class Top extends NatsCommand {
 
 const KEYS = ['o, O: order', 's: subscriptions', 'd: host names', 'b: exact numbers', 'q: quit']
 
-/** Handles a key. */
+/** Applies a pressed key to the view. `o` selects the next sort order, `O` the previous one. */
 function changeView(
   view: {sort: string; subs: boolean; lookup: boolean; raw: boolean},
   key: string,

@@ -48,19 +48,22 @@ export default class Traffic extends WatchCommand<Round> {
     })
     await nc.flush()
 
+    // The counts at the previous refresh. The first refresh has none, and so shows no rates.
     let before: {at: number; counts: Map<string, Total>} | undefined
     const next = async (): Promise<Round> => {
       if (failure) throw failure
 
       const now = {at: performance.now(), counts: new Map<string, Total>(counts)}
       const traffic = [...now.counts]
-        .sort(([a, most], [b, more]) => Number(more.msgs) - Number(most.msgs) || (a < b ? -1 : 1))
+        .sort(
+          ([kindA, a], [kindB, b]) => Number(b.msgs) - Number(a.msgs) || (kindA < kindB ? -1 : 1),
+        )
         .map(([kind, total]) => {
-          const last = before && (before.counts.get(kind) ?? NO_TRAFFIC)
+          const totalBefore = before && (before.counts.get(kind) ?? NO_TRAFFIC)
           return {
             kind,
             total,
-            per_second: trafficRate(total, last, now.at - (before?.at ?? now.at)),
+            per_second: trafficRate(total, totalBefore, now.at - (before?.at ?? now.at)),
           }
         })
       before = now

@@ -46,11 +46,11 @@ async function forShell(
   readFile: ReadFile,
   findNames: typeof names,
 ): Promise<string[]> {
-  const read = shells[shell]!.read(args)
-  if (read === 'files') return [read]
-  const found = await findCandidates(read.words, readFile, findNames)
+  const request = shells[shell]!.read(args)
+  if (request === 'files') return [request]
+  const found = await findCandidates(request.words, readFile, findNames)
   if (!Array.isArray(found)) return [found]
-  return ['names', ...found.flatMap((candidate) => read.print(candidate) ?? [])]
+  return ['names', ...found.flatMap((candidate) => request.print(candidate) ?? [])]
 }
 
 /**
@@ -80,9 +80,9 @@ export async function findCandidates(
   readFile: ReadFile,
   findNames: (question: NameQuery) => Promise<Candidate[]>,
 ): Promise<Candidate[] | 'files' | 'folders'> {
-  const read = (name: string) => JSON.parse(readFile(`${name}.json`))
-  const {root} = read('index')
-  const line = readLine(words, root, (name) => read(`help/${name}`))
+  const readJson = (name: string) => JSON.parse(readFile(`${name}.json`))
+  const {root} = readJson('index')
+  const line = readLine(words, root, (name) => readJson(`help/${name}`))
   const {node, given, word, lead, declared} = line
   if (line.isFlag) return select(suggestFlags(line), word)
 
@@ -106,9 +106,11 @@ export async function findCandidates(
   const kind = findNameKind(node.id, name, helpValue)
   if (kind === 'file') return 'files'
   if (kind === 'folder') return 'folders'
+  // A path begins with `/`, `./`, `../` or `~/`, or the same with a backslash.
   const isPath = /^(\.\.?|~)?[/\\]/.test(word)
   if (isPath && kind !== 'key' && kind !== 'object') return 'files'
   if (kind === 'topic') return select(suggestCommands({...line, node: root}, []), word)
+  // `new` is a name that does not exist yet, so it cannot be looked up.
   if (!kind || kind === 'new') return select(commands, word)
 
   const found = await findNames({kind, word, given})
@@ -158,7 +160,7 @@ function select(candidates: (Candidate | string)[], word: string, lead = ''): Ca
   )
   const isSafe = ({value}: Candidate) =>
     value !== '' && !/[\t\n]/.test(value) && sanitize(value) === value
-  return limited(matching(all.filter(isSafe), word)).map(({value, about}) => ({
+  return shorten(matching(all.filter(isSafe), word)).map(({value, about}) => ({
     value: lead + value,
     about: about && sanitize(about.replace(/\s+/g, ' ')),
   }))
@@ -171,8 +173,11 @@ function matching(candidates: Candidate[], word: string): Candidate[] {
   return candidates.filter(({value}) => value.toLowerCase().startsWith(word.toLowerCase()))
 }
 
-/** The first candidates and the last one, which have the same common prefix as all of them. */
-function limited(candidates: Candidate[]): Candidate[] {
+/**
+ * Shortens a long list. The last candidate in sorted order stays, so that the prefix that all have
+ * in common is the same as in the whole list.
+ */
+function shorten(candidates: Candidate[]): Candidate[] {
   if (candidates.length <= MAX_CANDIDATES) return candidates
   const sorted = candidates.sort((a, b) => (a.value < b.value ? -1 : 1))
   return [...sorted.slice(0, MAX_CANDIDATES - 1), ...sorted.slice(-1)]

@@ -73,6 +73,7 @@ class LineReader {
   read(words: string[]): CommandLine {
     let atCursor: Token | undefined
     for (const token of readTokens(words, {get: (written) => this.table.get(written)})) {
+      // The cursor is in the last word, and `end` is the position after the last word of a token.
       if (token.end < words.length) this.add(token)
       else if (token.end === words.length) atCursor = token
     }
@@ -82,7 +83,7 @@ class LineReader {
   /** Adds a token before the word at the cursor. */
   private add(token: Token): void {
     if (token.kind === '--') this.onlyArguments = true
-    if (token.kind === 'argument') this.readNameOrArgument(token.value)
+    if (token.kind === 'argument') this.readCommandOrArgument(token.value)
     if (token.kind === 'switch') this.addValue(`--${token.flag.name}`, token.isOn)
     if (token.kind === 'option') this.addValue(`--${token.flag.name}`, token.value ?? '')
   }
@@ -111,7 +112,7 @@ class LineReader {
     return {...line, isCommand: this.argumentCount === 0, declared: this.nextArgument()}
   }
 
-  private readNameOrArgument(word: string): void {
+  private readCommandOrArgument(word: string): void {
     const name = getOwn(this.node.names, word) ?? word
     const child = this.argumentCount === 0 ? getOwn(this.node.children, name) : undefined
     if (child) {
@@ -131,6 +132,7 @@ class LineReader {
   /** Continues in a topic or command. */
   private enter(node: Node): void {
     this.node = node
+    // Only a command has an `id`. Some topics take flags before their command.
     if (!node.id && !node.flags) return
 
     if (node.id) this.command = this.help(node.id.replaceAll(':', '/')) as Command

@@ -54,7 +54,7 @@ type LiveKind = Exclude<
   | 'role'
 >
 
-/** Kinds of names that only the system account can list. */
+/** Kinds of names that only the system account can list. A `member` is a server's name. */
 const SYSTEM_KINDS: LiveKind[] = ['member', 'cluster', 'account']
 
 /**
@@ -72,11 +72,14 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   const cached = readCache(file)
   if (cached && cached.age < FRESH_MS) return cached.names
 
-  // Otherwise, the cache of a distant server would never get a new name.
-  const isCached = cached?.names.some((name) => name.toLowerCase().startsWith(word.toLowerCase()))
+  // The wait is short only if a cached name matches. If it were short for any cached list, a
+  // distant server would never answer in time to add a new name.
+  const hasCachedMatch = cached?.names.some((name) =>
+    name.toLowerCase().startsWith(word.toLowerCase()),
+  )
   const found = new Set<string>()
   const isComplete = await waitAtMost(
-    isCached ? CACHED_WAIT_MS : MAX_WAIT_MS,
+    hasCachedMatch ? CACHED_WAIT_MS : MAX_WAIT_MS,
     requestNames(settings, kind, givenNames, found).catch(() => false),
   )
   const names = [...found].filter(Boolean)
@@ -88,13 +91,14 @@ type GivenNames = ReturnType<typeof readGivenNames>
 
 /** The names on the command line that the requests need. */
 function readGivenNames(word: string, given: GivenWords) {
-  const first = (...names: string[]) =>
+  const firstGiven = (...names: string[]) =>
     names.flatMap((name) => given[name] ?? [])[0] as string | undefined
   return {
-    stream: first('stream', '--stream'),
-    consumer: first('consumer', '--consumer'),
-    bucket: first('bucket', '--bucket', 'first'),
-    service: first('service'),
+    stream: firstGiven('stream', '--stream'),
+    consumer: firstGiven('consumer', '--consumer'),
+    // `nats kv diff` calls its first bucket `first`.
+    bucket: firstGiven('bucket', '--bucket', 'first'),
+    service: firstGiven('service'),
     /** Matches keys and subjects that start with the typed tokens: `orders.eu.>`. */
     filter: `${word.slice(0, word.lastIndexOf('.') + 1)}>`,
   }
@@ -103,7 +107,7 @@ function readGivenNames(word: string, given: GivenWords) {
 /**
  * Adds names to `found` as they arrive.
  *
- * @returns true when they are complete
+ * @returns true when they are complete; false if they were not requested
  */
 async function requestNames(
   settings: Settings,
@@ -115,11 +119,11 @@ async function requestNames(
   if (listPasswordManagerSettings(settings).length > 0) return false
 
   const timeout = {...settings.timeout, value: MAX_WAIT_MS}
-  const complete = await withServersOfNsc({...settings, timeout})
-  const system = SYSTEM_KINDS.includes(kind) ? withLocalSystemLogin(complete) : undefined
-  const connection = await openConnection(system ?? complete, {reporter: SILENT})
+  const resolved = await withServersOfNsc({...settings, timeout})
+  const system = SYSTEM_KINDS.includes(kind) ? withLocalSystemLogin(resolved) : undefined
+  const connection = await openConnection(system ?? resolved, {reporter: SILENT})
   try {
-    await lists[kind](createApi(connection, complete), givenNames, (name) => void found.add(name))
+    await lists[kind](createApi(connection, resolved), givenNames, (name) => void found.add(name))
     return true
   } finally {
     // In `nats shell`, the process goes on. The names need not wait for the connection to close.

@@ -14,8 +14,8 @@ export type ShellAdapter = {
    */
   script: string
   /**
-   * The file that the shell loads, in the XDG folders for data or configuration, and instructions
-   * for the user.
+   * The file that the shell loads, in the XDG folders for data or configuration. `next` tells
+   * the user how to activate it.
    */
   locateScript(folders: {data: string; config: string}): {file: string; next: string}
   /**
@@ -70,11 +70,13 @@ export const bash: ShellAdapter = {
     const next = `Open a new shell to use it. Without the package bash-completion, add to ~/.bashrc: source ${quoteForShell(file)}`
     return {file, next}
   },
-  read([breaks = '', line = '']) {
-    const {words, kept, quote, isTarget} = readBashLine(line, breaks)
+  read([wordBreaks = '', line = '']) {
+    const {words, kept, quote, isTarget} = readBashLine(line, wordBreaks)
+    // The cursor is at the file of a redirection.
     if (isTarget) return 'files'
 
     const print = ({value}: Candidate) => {
+      // Bash keeps the beginning of the word, and replaces only the rest.
       if (!value.startsWith(kept)) return undefined
       const rest = value.slice(kept.length)
       if (quote === "'") return rest.replaceAll("'", `'\\''`)
@@ -183,6 +185,7 @@ export const powershell: ShellAdapter = {
   },
 }
 
+/** Quotes unless the word is plain. Single quotes in it are doubled, also typographic ones. */
 const quoteForPowershell = (word: string) =>
   /^[\w.:/=+-]+$/.test(word) ? word : `'${word.replace(/['\u2018-\u201b]/g, '$&$&')}'`
 

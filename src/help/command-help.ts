@@ -27,7 +27,7 @@ export function commandHelp(command: Command): Parts {
 export function shortCommandHelp(
   command: Command,
   globalFlags: Command['flags'],
-  args?: Parts[number],
+  argumentSection?: Parts[number],
 ): Parts {
   const {id, summary, flags, commonFlags} = command
   const shown =
@@ -36,7 +36,7 @@ export function shortCommandHelp(
   return [
     paragraph(`${summary}.`),
     section('Usage', wrap(usage(command), width)),
-    args,
+    argumentSection,
     listing(commonFlags ? 'Common flags' : 'Flags', shown.map(shortFlagRow)),
     section('Examples', chooseExamples(expandExamples(command), width)),
     `${commonFlags ? 'All flags and details' : 'Details'}: nats ${toTypedCommand(id)} --help`,
@@ -57,16 +57,17 @@ export function guideLine(id: string): string | undefined {
 export const aliasLine = (aliases: string[]) =>
   aliases.length > 0 && `Also known as: ${aliases.join(', ')}`
 
-/** Longer lists of values are part of the description instead. */
-const MAX_VALUES = 100
+/** In characters of `a|b|c`. Longer lists of values are part of the description instead. */
+const MAX_VALUES_LENGTH = 100
 /** -h leaves out longer lists of values. */
-const MAX_SHORT_VALUES = 50
+const MAX_SHORT_VALUES_LENGTH = 50
 
 export function flagRow(flag: Flag): Row {
   const long = `--${flag.allowNo ? '[no-]' : ''}${flag.name}`
   const values = flag.options?.join('|')
-  const shown = values && values.length <= MAX_VALUES ? values : (flag.helpValue ?? 'VALUE')
+  const shown = values && values.length <= MAX_VALUES_LENGTH ? values : (flag.helpValue ?? 'VALUE')
   const value = flag.type === 'option' ? ` ${shown}` : ''
+  // A value can be called `default`, and "(default default)" would say nothing.
   const isObvious = flag.default === undefined || flag.default === 'default'
   const fallback = isObvious ? '' : ` (default ${flag.default})`
   return [
@@ -79,7 +80,7 @@ export function flagRow(flag: Flag): Row {
 function shortFlagRow({options, summary, ...flag}: Flag): Row {
   return flagRow({
     ...flag,
-    options: options && options.join('|').length <= MAX_SHORT_VALUES ? options : undefined,
+    options: options && options.join('|').length <= MAX_SHORT_VALUES_LENGTH ? options : undefined,
     summary: summary?.replace(/; (?![^(]*\)).*/s, ''),
   })
 }

@@ -41,7 +41,7 @@ function block(token: Token, width: number): string[] {
     case 'list':
       return listLines(token as Tokens.List, width)
     case 'table':
-      return listsTasks(token as Tokens.Table)
+      return isTaskTable(token as Tokens.Table)
         ? taskLines(token as Tokens.Table, width)
         : tableLines(token as Tokens.Table, width)
     case 'paragraph':
@@ -56,6 +56,7 @@ function block(token: Token, width: number): string[] {
 function codeLines({text, lang}: Tokens.Code): string[] {
   const lines = text.trimEnd().split('\n')
   return lines.map((line, i) => {
+    // No command starts in an indented or empty line, at `done` or `fi`, or after a backslash.
     const isContinued = /^(\s|done\b|fi\b|$)/.test(line) || lines[i - 1]?.endsWith('\\')
     return lang === 'bash' && !isContinued ? `  $ ${line}` : `    ${line}`
   })
@@ -68,7 +69,8 @@ const listLines = ({items, ordered, start}: Tokens.List, width: number): string[
     return lines.map((line, at) => (at === 0 ? mark : ' '.repeat(mark.length)) + line)
   })
 
-const listsTasks = ({header}: Tokens.Table): boolean => header.map(plain).join() === 'to,run'
+/** A table with the columns "to" and "run" lists tasks and the commands for them. */
+const isTaskTable = ({header}: Tokens.Table): boolean => header.map(plain).join() === 'to,run'
 
 /** Each task, and below it its commands. They are not wrapped, so that they can be pasted. */
 function taskLines({rows}: Tokens.Table, width: number): string[] {
@@ -85,18 +87,19 @@ function tableLines({header, rows}: Tokens.Table, width: number): string[] {
   const widths = header
     .slice(0, -1)
     .map((_, i) => maxOfList(cells.map((row) => row[i]!.length)) + 2)
-  const left = widths.reduce((sum, each) => sum + each, 0)
-  if (width - left < MIN_COLUMN) return rowBlocks(cells, width)
+  const lastColumnStart = widths.reduce((sum, each) => sum + each, 0)
+  if (width - lastColumnStart < MIN_COLUMN) return rowBlocks(cells, width)
 
   return cells.flatMap((row) => {
     const first = widths.map((each, i) => row[i]!.padEnd(each)).join('')
-    const [text = '', ...more] = wrap(row.at(-1)!, width - left)
-    return [first + text, ...more.map((line) => ' '.repeat(left) + line)].map((line) =>
+    const [text = '', ...more] = wrap(row.at(-1)!, width - lastColumnStart)
+    return [first + text, ...more.map((line) => ' '.repeat(lastColumnStart) + line)].map((line) =>
       line.trimEnd(),
     )
   })
 }
 
+/** Shows each row as lines of `heading: cell`, with an empty line between the rows. */
 function rowBlocks([headings = [], ...rows]: string[][], width: number): string[] {
   const toLines = (cell: string, column: number) => {
     const lines = cell ? wrap(`${headings[column]}: ${cell}`, width - 2) : []
@@ -120,9 +123,9 @@ function linkText({href, tokens}: Tokens.Link): string {
 }
 
 /**
- * The command that shows the target of a link, or its URL. It is undefined within a page.
+ * The command that shows the target of a link, or its URL. Undefined for a link within the page.
  *
- * @param page that has the link, from docs/
+ * @param page the path of the page that has the link, relative to docs/
  */
 export function findLinkTarget(href: string, page: string): string | undefined {
   if (/^https?:/.test(href)) return href
@@ -139,6 +142,7 @@ export function findLinkTarget(href: string, page: string): string | undefined {
   if (topic === 'README') return 'nats COMMAND --help'
   if (topic === 'connection-flags') return 'nats help flags'
   if (topic === 'json-objects') return 'nats help --json'
+  // In stream.md, the anchor `nats-stream-add` stands for the command `add`.
   const command = anchor?.slice(`nats-${topic}-`.length)
   return command ? `nats ${topic} ${command} --help` : `nats ${topic} --help`
 }

@@ -59,7 +59,10 @@ export type CommandHelp = {
   /** Each form of the JSON output, with an example. */
   output?: (Output & {command: string})[]
 }
-/** Written by scripts/docs/shapes.mjs from the types of a command. */
+/**
+ * One form of the JSON output, which scripts/docs/shapes.mjs derives from the types of a command.
+ * With `lines`, the command prints a value of this shape on each line, instead of a single one.
+ */
 export type Output = {lines?: true; shape: unknown}
 
 const MEANINGS: Record<keyof typeof ExitCode, string> = {
@@ -109,19 +112,20 @@ export function describeProgram(
     exit_codes: exitCodes(),
     flags: describeFlags(withoutHidden<Flag>(read('help/global-flags'))),
     topics: listTopics(path, node),
-    commands: (node.id ? [node.id] : idsBelow(node)).map(describe),
+    // Only a command has an `id`.
+    commands: (node.id ? [node.id] : commandIdsBelow(node)).map(describe),
   }
 }
 
-const idsBelow = ({children}: Node): string[] =>
+const commandIdsBelow = ({children}: Node): string[] =>
   Object.values(children).flatMap((child) => [
     ...(child.id && !child.hidden ? [child.id] : []),
-    ...idsBelow(child),
+    ...commandIdsBelow(child),
   ])
 
 /** A topic and its subtopics. */
 function listTopics(path: string[], node: Node): Program['topics'] {
-  if (node.id || idsBelow(node).length === 0) return []
+  if (node.id || commandIdsBelow(node).length === 0) return []
 
   const below = Object.entries(node.children).flatMap(([name, child]) =>
     listTopics([...path, name], child),
@@ -160,16 +164,20 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
   }
 }
 
-/** The command in its first example, without other shell syntax. */
+/**
+ * The command as in the first example that calls it, or else its name, with `--json`:
+ * `nats kv ls B | sort` gives `nats kv ls B --json`.
+ */
 function jsonExample(command: Command): string {
-  const own = new RegExp(
+  // It ends at the first shell operator or line break outside of quotes.
+  const invocation = new RegExp(
     `nats ${toTypedCommand(command.id)}(?= |$)([^|&;<>\\n'"]|'[^']*'|"[^"]*")*`,
   )
-  const [line] = expandExamples(command).flatMap((text) => own.exec(text)?.[0].trim() ?? [])
+  const [line] = expandExamples(command).flatMap((text) => invocation.exec(text)?.[0].trim() ?? [])
   return line?.includes(' --json') ? line : `${line ?? `nats ${toTypedCommand(command.id)}`} --json`
 }
 
-/** Members without information are omitted. */
+/** Omits fields without information. `fallback` says in words what applies without a switch. */
 const describeFlags = (flags: Flag[], impacts: ImpactOfFlags = {}, group?: string): FlagHelp[] =>
   flags.map(
     ({

@@ -32,6 +32,7 @@ export function renderMarkdownHelp(
     `# nats ${name}`.trimEnd(),
     ...(command ? commandBlocks(command) : topicBlocks(name, program)),
     ...section('Global Flags', flagTable(program.flags)),
+    // The program lists the general codes, a command those of its own, and a topic none.
     ...section('Exit Codes', exitCodeTable(id ? command?.exit_codes : program.exit_codes)),
   ]
   return `${blocks.filter(Boolean).join('\n\n')}\n`
@@ -68,6 +69,7 @@ function topicBlocks(name: string, {topics, commands}: Program): string[] {
 
   return [
     `${topic?.summary ?? 'The NATS command line'}.`,
+    // The reverse order puts `scope:` before `impact:`, as for a command.
     labelledList('Tags', [...new Set(commands.flatMap(listTags))].sort().reverse()),
     labelledList('Aliases', topic?.aliases),
     ...section('Usage', codeBlock([`${`nats ${name}`.trimEnd()} COMMAND [flags]`])),

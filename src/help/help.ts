@@ -25,7 +25,7 @@ import {
   section,
 } from './layout.ts'
 
-// Part of the same file of the build.
+// Exported here so that they are built and loaded together with the help.
 export {replaceSynonym, suggest} from './suggest.ts'
 
 type ReadFile = (name: string) => string
@@ -79,10 +79,10 @@ export function renderHelp(
   plugins: Plugin[],
 ): Promise<Text> {
   if (!id) return renderPage(rootHelp(root, plugins))
-  if (id === CONNECTION_FLAGS) return renderPage(connectionHelp(read('global-flags', readFile)))
+  if (id === CONNECTION_FLAGS) return renderPage(connectionHelp(readHelp('global-flags', readFile)))
   if (id === GUIDES) return renderPage(guidesHelp())
   const node = findNode(id, root)
-  return renderPage(node.id ? commandHelp(read(id, readFile)) : topicHelp(id, node))
+  return renderPage(node.id ? commandHelp(readHelp(id, readFile)) : topicHelp(id, node))
 }
 
 /** Renders -h: as much of the help as fits on one screen. */
@@ -95,16 +95,17 @@ export function renderShortHelp(id: string, {root}: Index, readFile: ReadFile): 
     return renderPage(fitsScreen(complete) ? complete : shortTopicHelp(id, node))
   }
 
-  const command: Command = read(id, readFile)
-  const globalFlags = read('global-flags', readFile)
+  const command: Command = readHelp(id, readFile)
+  const globalFlags = readHelp('global-flags', readFile)
   const short = (args?: Parts[number]) => shortCommandHelp(command, globalFlags, args)
-  const longer = [commandHelp(command), short(argumentListing(command))]
-  return renderPage(longer.find(fitsScreen) ?? short())
+  const longestFirst = [commandHelp(command), short(argumentListing(command))]
+  return renderPage(longestFirst.find(fitsScreen) ?? short())
 }
 
-const read = (id: string, readFile: ReadFile) =>
+const readHelp = (id: string, readFile: ReadFile) =>
   JSON.parse(readFile(`help/${id.replaceAll(':', '/')}.json`))
 
+/** Finds `stream:add` or `stream`. In the result, only a command has an `id`. */
 const findNode = (id: string, root: Node): Node =>
   id.split(':').reduce((above, name) => above.children[name]!, root)
 
@@ -118,7 +119,7 @@ const FIRST_STEPS: Row[] = [
 
 /** The commands and topics of the program, by their heading. */
 function groupCommands(root: Node): [string, Row[]][] {
-  const all = rows(root, isListed)
+  const all = childRows(root, isListed)
   const grouped: string[] = Object.values(GROUPS).flat()
   const groups = {
     ...GROUPS,
@@ -149,7 +150,7 @@ function shortRootHelp(root: Node): Parts {
 }
 
 function rootHelp(root: Node, plugins: Plugin[]): Parts {
-  const widest = measureNames(rows(root, isListed))
+  const widest = measureNames(childRows(root, isListed))
   return [
     ...rootStart(),
     ...groupCommands(root).map(([title, commands]) => listing(title, commands, widest)),
@@ -198,14 +199,14 @@ const topicGuideLine = (id: string) => guideLine(id) ?? guideLine(id.split(':')[
 
 const topicHelp = (id: string, topic: Node): Parts => [
   ...topicStart(id, topic),
-  listing('Commands', rows(topic, isCommand)),
-  listing('Topics', rows(topic, isTopic)),
+  listing('Commands', childRows(topic, isCommand)),
+  listing('Topics', childRows(topic, isTopic)),
   aliasLine(topic.aliases),
   topicGuideLine(id),
 ]
 
 function shortTopicHelp(id: string, topic: Node): Parts {
-  const all = rows(topic, isListed)
+  const all = childRows(topic, isListed)
   const common = COMMON_COMMANDS[id] ?? []
   const others = all.filter(([name]) => !common.includes(name))
   return [
@@ -230,7 +231,7 @@ const isListed = (node: Node) => isCommand(node) || isTopic(node)
 /** These commands keep working, but `nats backup` does the same. */
 const OLD_BACKUP_COMMAND = /^(stream|account):(backup|restore)$/
 
-function rows({children}: Node, wanted: (node: Node) => boolean): Row[] {
+function childRows({children}: Node, wanted: (node: Node) => boolean): Row[] {
   const shown = Object.entries(children).filter(
     ([, child]) => wanted(child) && !OLD_BACKUP_COMMAND.test(child.id ?? ''),
   )

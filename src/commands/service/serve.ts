@@ -65,7 +65,7 @@ Instances with the same name share the requests. Headers of the reply identify t
     ]
     warnOfFileBody(args.body, 'argument', this.reporter)
 
-    // The Go client accepts NAME=VALUE for this command only.
+    // NAME=VALUE becomes NAME:VALUE. The Go client accepts that form for this command only.
     const header = flags.header?.map((text) => text.replace(/^([^:=]+)=/, '$1:'))
     const answer = compileAnswer(
       {

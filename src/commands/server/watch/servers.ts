@@ -18,18 +18,19 @@ import {
   type WatchOrders,
 } from '#topics/server/watch.ts'
 
-const FIGURES = {
+/** The fields that are copied from a STATSZ response, with their values if missing. */
+const FIGURES_MODEL = {
   ...integerFields('connections', 'subscriptions', 'slow_consumers', 'mem', 'cpu', 'cores'),
   sent: NO_TRAFFIC,
   received: NO_TRAFFIC,
 }
 
-const read = ({data}: ServerResponse) => {
+const readFigures = ({data}: ServerResponse) => {
   const {routes, gateways} = fitToModel(data, {routes: [{}], gateways: [{}]})
-  return {...pickModelFields(data, FIGURES), routes: routes.length, gateways: gateways.length}
+  return {...pickModelFields(data, FIGURES_MODEL), routes: routes.length, gateways: gateways.length}
 }
 
-const toRow = ({server, now, before, elapsed}: ServerSample<ReturnType<typeof read>>) => ({
+const toRow = ({server, now, before, elapsed}: ServerSample<ReturnType<typeof readFigures>>) => ({
   name: server,
   ...now,
   sent_per_second: trafficRate(now.sent, before?.sent, elapsed),
@@ -51,6 +52,7 @@ const ORDERS: WatchOrders<Row> = {
   cpu: ['CPU', (row) => row.cpu],
   gway: ['Gateways', (row) => row.gateways],
   mem: ['Memory', (row) => row.mem],
+  // With the same value for all rows, `largestFirst` orders them by name.
   name: ['Name', () => 0],
   recvb: ['Received Bytes', (row) => row.received.bytes],
   recvm: ['Received Messages', (row) => row.received.msgs],
@@ -87,7 +89,7 @@ export default class ServerWatchServers extends WatchCommand<Round> {
   /** One line per refresh. Rates are absent in the first one and after a server has restarted. */
   async run() {
     const {flags} = await this.parse(ServerWatchServers)
-    const poller = new Poller(await this.servers(), {kind: 'STATSZ'}, read)
+    const poller = new Poller(await this.servers(), {kind: 'STATSZ'}, readFigures)
 
     const next = pollActivity(poller, (samples) => {
       const all = samples.map(toRow)

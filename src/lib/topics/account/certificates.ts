@@ -38,13 +38,14 @@ export type CertificateInfo = {
 
 export function describeCertificate(raw: Buffer): CertificateInfo {
   const certificate = new X509Certificate(raw)
-  // Names with a comma or a quote are written as JSON strings.
+  // The text is like `DNS:a.example, IP Address:10.0.0.1`. Names with a comma or a quote are
+  // written as JSON strings.
   const names = [
     ...(certificate.subjectAltName ?? '').matchAll(/([\w ]+):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g),
   ]
-  const named = (kind: string): string[] =>
-    names.flatMap(([, own, name = '']) =>
-      own === kind ? [name.startsWith('"') ? (parsePlainJson(name) as string) : name] : [],
+  const namesOfKind = (kind: string): string[] =>
+    names.flatMap(([, kindOfName, name = '']) =>
+      kindOfName === kind ? [name.startsWith('"') ? (parsePlainJson(name) as string) : name] : [],
     )
   const algorithm = Certificate.fromBER(raw).signatureAlgorithm.algorithmId
 
@@ -52,17 +53,17 @@ export function describeCertificate(raw: Buffer): CertificateInfo {
     subject: (certificate.subject ?? '').split('\n').reverse().join(','),
     is_ca: certificate.ca,
     expires: new Date(certificate.validTo).toISOString(),
-    dns_names: named('DNS'),
-    ip_addresses: named('IP Address'),
-    emails: named('email'),
-    uris: named('URI'),
+    dns_names: namesOfKind('DNS'),
+    ip_addresses: namesOfKind('IP Address'),
+    emails: namesOfKind('email'),
+    uris: namesOfKind('URI'),
     serial: String(BigInt(`0x${certificate.serialNumber}`)),
     signed_with: SIGNATURES[algorithm] ?? algorithm,
     pem: certificate.toString(),
   }
 }
 
-/** Undefined if the server sends no status. */
+/** Undefined if the server sends no status. `chain` begins with the server's own certificate. */
 export async function readStaple(
   {staple}: Pick<ShownCertificate, 'staple'>,
   chain: Buffer[],
@@ -80,5 +81,6 @@ export async function readStaple(
   if (!isSigned) return {status: 'not signed by the authority'}
 
   const {isForCertificate, status} = await response.getCertificateStatus(own, issuer)
+  // `status` is 0 for good, 1 for revoked and 2 for unknown.
   return {status: (isForCertificate && (['good', 'revoked'] as const)[status]) || 'unknown'}
 }

@@ -12,7 +12,7 @@ import {getPeerAddress, getSecurity} from '#core/wire/internals.ts'
 
 export function accountSections(info: AccountInfo, maxPayload: number): Section[] {
   const {domain, tiers, storage = 0, memory = 0, streams = 0, consumers = 0} = info
-  const list: [string, Usage][] = tiers ? listTiers(info) : [['Default', info]]
+  const usageByTier: [string, Usage][] = tiers ? listTiers(info) : [['Default', info]]
   return [
     {title: `JetStream Account Information${domain ? ` for domain ${domain}` : ''}`, rows: []},
     {
@@ -26,14 +26,14 @@ export function accountSections(info: AccountInfo, maxPayload: number): Section[
       ],
     },
     {title: 'Account Limits', rows: [['Max Message Payload', bytes(maxPayload)]]},
-    ...list.flatMap(([name, usage]) => tierSections(name, usage)),
+    ...usageByTier.flatMap(([name, usage]) => tierSections(name, usage)),
   ]
 }
 
 const formatLimit = (value: Integer | undefined, show: (value: Integer) => string) =>
   value !== undefined && value > 0 ? show(value) : 'Unlimited'
 
-/** A limit of 0 allows no memory or storage. For the other limits, it means none. */
+/** A limit of 0 allows no memory or storage. For the other limits, it means unlimited. */
 const formatSpace = (used: Integer = 0, limit: Integer = -1) =>
   `${bytes(used)} of ${limit < 0 ? 'Unlimited' : bytes(limit)}`
 
@@ -70,10 +70,10 @@ function tierSections(name: string, usage: Usage): Section[] {
 
 /** Warnings for limits that are almost reached. */
 export function accountWarnings(info: AccountInfo): string[] {
-  const list: [string, Usage][] = info.tiers ? listTiers(info) : [['', info]]
-  return list.flatMap(([name, usage]) => {
+  const usageByTier: [string, Usage][] = info.tiers ? listTiers(info) : [['', info]]
+  return usageByTier.flatMap(([name, usage]) => {
     const limits = usage.limits ?? {}
-    const pairs = [
+    const resources = [
       [
         'storage',
         maxInteger(usage.storage ?? 0, usage.reserved_storage ?? 0),
@@ -89,7 +89,7 @@ export function accountWarnings(info: AccountInfo): string[] {
       ['streams', usage.streams ?? 0, limits.max_streams, formatNumber],
     ] as const
 
-    return pairs.flatMap(([what, used, limit, show]) => {
+    return resources.flatMap(([what, used, limit, show]) => {
       if (!limit || !isNearLimit(used, limit)) return []
       const where = name ? ` in tier ${name}` : ''
       return [`${what}${where}: ${show(used)} of ${show(limit)} are used or reserved`]
@@ -102,10 +102,13 @@ type Identity = Awaited<ReturnType<typeof identify>>
 /** Requests the user of the connection. Servers before 2.10 do not report user and account. */
 export async function identify(nc: NatsConnection, hasMinimalRequests: boolean) {
   const {user, account, account_name: name, expires, permissions} = await userInfo(nc)
-  const subject = `$SYS.REQ.SERVER.${getServerInfo(nc).server_id}.STATSZ`
-  // Without the account, the permissions are not known either.
-  const mayAsk = account ? mayPublish(permissions?.publish ?? {}, subject) : !hasMinimalRequests
-  const isSystem = mayAsk ? await isSystemUser(Promise.resolve(nc), 1000, subject) : undefined
+  const statszSubject = `$SYS.REQ.SERVER.${getServerInfo(nc).server_id}.STATSZ`
+  // This request tests for the system account. If the server reports no account, the permissions
+  // are not known either, and the request is tried unless --minimal-requests is set.
+  const mayAsk = account
+    ? mayPublish(permissions?.publish ?? {}, statszSubject)
+    : !hasMinimalRequests
+  const isSystem = mayAsk ? await isSystemUser(Promise.resolve(nc), 1000, statszSubject) : undefined
 
   const started = performance.now()
   await nc.flush()

@@ -39,10 +39,9 @@ export class FollowedFiles {
   private readonly paths: string[]
   private readonly options: Options
   private wanted: Wanted = new Map()
-  /** Files with values of keys, and their state when they were read. */
-  private readonly values = new Map<string, string>()
-  /** The state of all files when they were read. */
-  private known = ''
+  /** The files that hold values of keys, each with its stamp from when it was read. */
+  private readonly valueFileStamps = new Map<string, string>()
+  private stateWhenRead = ''
   private readonly ended = new AbortController()
   private following: Promise<void> | undefined
 
@@ -56,14 +55,14 @@ export class FollowedFiles {
     const {context, reporter, size} = this.options
     if (this.paths.includes('-')) throw new UsageError('--apply: name a file or folder, not stdin')
 
-    const files = this.files().map(stamp)
-    this.values.clear()
+    const stamps = this.files().map(stamp)
+    this.valueFileStamps.clear()
 
-    const opened = (file: string) => this.values.set(file, stamp(file))
+    const opened = (file: string) => this.valueFileStamps.set(file, stamp(file))
     try {
       this.wanted = await readManifests(this.paths, {env: process.env, context, reporter, opened})
     } finally {
-      this.known = [...files, ...this.values.values()].join('\n')
+      this.stateWhenRead = [...stamps, ...this.valueFileStamps.values()].join('\n')
     }
 
     if (size !== undefined) checkReplicas(this.wanted, size)
@@ -88,10 +87,10 @@ export class FollowedFiles {
       const planned = await planChanges(api, this.wanted, {reporter})
       for (const line of planned.length > 0 ? planned.map(renderChange) : ['No changes']) show(line)
 
-      const withheld = deletions(planned)
+      const withheld = findChangesToWithhold(planned)
       if (withheld.size > 0) {
         reporter.warn(
-          `changes that delete data are not applied. To apply them: ${this.command(url)}`,
+          `changes that delete data are not applied. To apply them: ${this.recreateCommand(url)}`,
         )
       }
 
@@ -128,13 +127,13 @@ export class FollowedFiles {
 
   private async watch(target: Target, show: (line: string) => void): Promise<void> {
     const {signal} = this.ended
-    let latest = this.known
+    let latest = this.stateWhenRead
     while (await hasPassed(INTERVAL_MS, signal)) {
       const before = latest
       latest = this.state()
 
-      // While files are being written, their state differs each time.
-      if (latest === this.known || latest !== before) continue
+      // Files may still be being written, so a new state counts once it is seen twice in a row.
+      if (latest === this.stateWhenRead || latest !== before) continue
       try {
         await this.read()
         await this.apply(target, show)
@@ -146,7 +145,7 @@ export class FollowedFiles {
 
   /** Differs when a file was changed, added or removed. */
   private state(): string {
-    return [...this.files(), ...this.values.keys()].map(stamp).join('\n')
+    return [...this.files(), ...this.valueFileStamps.keys()].map(stamp).join('\n')
   }
 
   private files(): string[] {
@@ -160,19 +159,20 @@ export class FollowedFiles {
     })
   }
 
-  private command(url: string): string {
+  private recreateCommand(url: string): string {
     const files = this.paths.flatMap((path) => ['-f', path])
     return shellLine`nats apply ${files} --recreate --server ${url}`
   }
 }
 
-/** Waits, unless the signal is aborted. */
+/** Waits, and returns false if the signal ends the wait. */
 const hasPassed = (ms: number, signal: AbortSignal): Promise<boolean> =>
   delay(ms, signal).then(
     () => true,
     () => false,
   )
 
+/** A text that changes with the file's modification time, size or inode. */
 function stamp(file: string): string {
   const {mtimeMs, size, ino} = statIfExists(file) ?? {}
   return [file, mtimeMs, size, ino].join(' ')
@@ -182,11 +182,11 @@ function stamp(file: string): string {
  * Finds changes that delete messages or positions of consumers, and the keys that would be set
  * again after such a change of their bucket.
  */
-function deletions(changes: Change[]): Set<Change> {
+function findChangesToWithhold(changes: Change[]): Set<Change> {
   const lossy = changes.filter((change) => !change.forbidden && isLoss(change))
-  const kept = new Set(lossy.filter(isStreamChange).map(({stream}) => stream))
+  const lossyStreams = new Set(lossy.filter(isStreamChange).map(({stream}) => stream))
   const keys = changes.filter(
-    ({kind, stream, action}) => kind === 'key' && action === 'recreate' && kept.has(stream),
+    ({kind, stream, action}) => kind === 'key' && action === 'recreate' && lossyStreams.has(stream),
   )
   return new Set([...lossy, ...keys])
 }

@@ -16,6 +16,7 @@ type ManifestList = {apiVersion: string; kind: string; items: Manifest[]}
 
 /** A format that `export` writes. */
 type Format = {
+  /** Returns the contents of a file for these streams, as data and as YAML. */
   describe(found: StoredAsset[]): {content: Exported | ManifestList; toYaml: () => string}
   /** Whether a file is an earlier export without any other content. */
   isExported(text: string): boolean
@@ -75,8 +76,8 @@ function findDomain(prefix: string | undefined, reporter: Reporter): string | un
   return named
 }
 
-/** In bytes. Systems limit names of files to 255, and streams can have names of that length. */
-const MAX_NAME = 240
+/** Systems limit names of files to 255, and streams can have names of that length. */
+const MAX_NAME_BYTES = 240
 
 /**
  * Distributes streams over files, one for each stream. Streams whose files would have the same name
@@ -85,8 +86,9 @@ const MAX_NAME = 240
 export function splitIntoFiles(found: StoredAsset[]): Map<string, StoredAsset[]> {
   const files = new Map<string, {name: string; streams: StoredAsset[]}>()
   for (const stored of found) {
+    // A cut within a character leaves U+FFFD at the end, which is removed.
     const name = `${Buffer.from(stored.config.name)
-      .subarray(0, MAX_NAME)
+      .subarray(0, MAX_NAME_BYTES)
       .toString()
       .replace(/\ufffd$/, '')}.yaml`
     const file = files.get(fileKey(name)) ?? {name, streams: []}

@@ -30,19 +30,19 @@ export function toSections(
     const {section, name} = findFileSection(config)
     const bucket = section === 'streams' ? undefined : name
     const fields = {
-      ...written(findEssentialFields({stream}, config), STREAM_FIELDS, bucket),
+      ...toFileFields(findEssentialFields({stream}, config), STREAM_FIELDS, bucket),
       ...protection({stream}, config),
     }
 
-    const inner = consumers.map(({name, config: own}) => ({
+    const entries = consumers.map(({name, config: own}) => ({
       name,
-      ...written(
+      ...toFileFields(
         findEssentialFields({stream, consumer: name}, own, {stream: config}),
         CONSUMER_FIELDS,
       ),
       ...protection({stream, consumer: name}, own),
     }))
-    sections[section].push({name, ...fields, ...(inner.length > 0 && {consumers: inner})})
+    sections[section].push({name, ...fields, ...(entries.length > 0 && {consumers: entries})})
   }
 
   return Object.fromEntries(Object.entries(sections).filter(([, items]) => items.length > 0))
@@ -63,22 +63,23 @@ export function findFileSection({
   section: keyof typeof SECTIONS
   name: string
 } {
+  // A stream counts as a bucket only if the name of that bucket has no special characters.
   const kind = BUCKETS.find((kind) => /^[\w-]+$/.test(toBucketName(kind, name) ?? ''))
   const origins = [...(mirror ? [mirror] : []), ...(sources ?? [])]
-  const isPlain =
+  const fitsKvAdd =
     history >= 1 &&
     history <= MAX_HISTORY &&
     origins.every((origin) => toBucketName(KV, origin.name))
-  if (!kind || (kind === KV && !isPlain)) return {section: 'streams', name}
+  if (!kind || (kind === KV && !fitsKvAdd)) return {section: 'streams', name}
   return {section: kind === KV ? 'buckets' : 'objects', name: toBucketName(kind, name)!}
 }
 
 /**
  * Uses units and the shorter names of our format.
  *
- * @param bucket for the stream of a bucket
+ * @param bucket the name of the bucket, if `config` is that of its stream
  */
-function written(config: Json, fields: Fields, bucket?: string): Json {
+function toFileFields(config: Json, fields: Fields, bucket?: string): Json {
   const {allow_msg_ttl, subject_delete_marker_ttl: markerTtl, mirror, sources} = config
   const all = Object.entries({
     ...convertFields(config, fields, withUnit),
@@ -99,7 +100,10 @@ function written(config: Json, fields: Fields, bucket?: string): Json {
   return Object.fromEntries(kept.map(([name, value]) => [names[name] ?? name, value]))
 }
 
-/** Only the name of a mirror or source if nothing else is configured. */
+/**
+ * Only the name of a mirror or source if nothing else is configured. For a bucket, that is the name
+ * of the other bucket, and the subject transform between their keys is implied for a source.
+ */
 export function shortOrigin(
   origin: StreamSource,
   bucket: string | undefined,
@@ -121,9 +125,10 @@ export const toYaml = (content: Exported): string => renderYaml(content, {change
  * Its values can differ.
  */
 export function isExported(text: string): boolean {
-  // An export never has keys.
+  // An export never has the field `keys`, with which a file sets values in a bucket.
   if (/^ {2}[ -] keys:/m.test(text)) return false
 
+  // This undoes `escapeVariables`.
   const content = readRendered(text, (value) => value.replaceAll('$${', () => '${'))
   return (
     isObject(content) &&

@@ -52,19 +52,20 @@ export async function readStored(
   names: string[],
 ): Promise<{found: StoredAsset[]; all: string[]}> {
   const listing = await listAtLeast(api, names)
-  const forms = (stream: string) => {
+  // The stream `KV_CONFIG` can also be named as the bucket `CONFIG`.
+  const namesOf = (stream: string) => {
     const buckets = [KV, OBJECT].flatMap((kind) => toBucketName(kind, stream) ?? [])
     return [stream, ...buckets]
   }
 
   const isChosen = (stream: string) =>
-    names.length > 0 ? forms(stream).some((form) => names.includes(form)) : !isMqttStream(stream)
-  const lost = listUnreachable(listing).filter(([stream]) => isChosen(stream))
+    names.length > 0 ? namesOf(stream).some((name) => names.includes(name)) : !isMqttStream(stream)
+  const unreachable = listUnreachable(listing).filter(([stream]) => isChosen(stream))
   const all = [
     ...listing.items.map(({config}) => config.name),
     ...listUnreachable(listing).map(([stream]) => stream),
   ]
-  const known = new Set(all.flatMap(forms))
+  const known = new Set(all.flatMap(namesOf))
   const unknown = names.find((name) => !known.has(name))
   if (unknown !== undefined) {
     throw new NotFoundError(
@@ -87,17 +88,18 @@ export async function readStored(
   await forEachConcurrently(found, CONCURRENCY.requests, async (stored) => {
     const {name: stream} = stored.config
     if (stored.count === 0) return
-    const inner = await limit(() => listReachableConsumers(api, stream), stored.count)
-    for (const [name, reason] of listUnreachableDurables(inner)) {
-      lost.push([`${stream} > ${name}`, reason])
+    const consumerListing = await limit(() => listReachableConsumers(api, stream), stored.count)
+    for (const [name, reason] of listUnreachableDurables(consumerListing)) {
+      unreachable.push([`${stream} > ${name}`, reason])
     }
-    stored.consumers = inner.items.filter(
+    // Servers create their own consumers for mirrors and sources. These are left out.
+    stored.consumers = consumerListing.items.filter(
       ({name, config}) => config.durable_name && !config.sourcing && !isConsumerOfCopy(name),
     )
   })
-  if (lost.length > 0) {
+  if (unreachable.length > 0) {
     throw new CliError(
-      `the export would be incomplete: ${lost.map((words) => words.join(' ')).join('; ')}`,
+      `the export would be incomplete: ${unreachable.map((words) => words.join(' ')).join('; ')}`,
       {
         exitCode: ExitCode.Partial,
         hint: 'nothing was written; name the streams to export only these',

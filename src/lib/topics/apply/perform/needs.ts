@@ -96,7 +96,10 @@ function mustPrecede({action, before, after}: ConsumerChange, stream: StreamChan
   })
 }
 
-/** Whether a stream accepts a consumer as it is. Without a value, it would get the limit. */
+/**
+ * Whether a stream accepts a consumer as it is. A consumer without a value for a field that the
+ * stream limits does not fit, because it would get the limit as its value.
+ */
 const fits = (consumer: ConsumerConfig, stream: StreamConfig): boolean =>
   fitsReplicas(consumer, stream) &&
   !LIMITED_FIELDS.some((field) =>
@@ -127,8 +130,10 @@ function listUsuallyEarlier(change: Change, streams: Map<string, StreamChange>):
     .filter(({action}) => (isReleasingUpdate ? action === 'recreate' : action !== 'delete'))
 }
 
+/** Whether `change` is `other` or needs it, directly or through further changes. */
 function dependsOn(needs: Needs, change: Change, other: Change): boolean {
   const reached = new Set([change])
+  // The loop also visits what it adds to the set.
   for (const one of reached) {
     for (const needed of needs.get(one)!) reached.add(needed)
   }

@@ -29,11 +29,11 @@ export async function tryInOrder(
   for (const stage of stages) {
     const hasKeys = stage[0]!.change.kind === 'key'
     const limit = Math.min(concurrency, hasKeys ? CONCURRENCY.requests : CONCURRENCY.tasks)
-    let open = [...postponed, ...stage]
-    postponed = await tryEach(open, attempt, limit)
-    while (postponed.length < open.length) {
-      open = postponed
-      postponed = await tryEach(open, attempt, 1)
+    let tried = [...postponed, ...stage]
+    postponed = await tryEach(tried, attempt, limit)
+    while (postponed.length < tried.length) {
+      tried = postponed
+      postponed = await tryEach(tried, attempt, 1)
     }
   }
   return stages.flat().map(({change}) => change)
@@ -76,7 +76,7 @@ export function canBePostponed(error: unknown): boolean {
 }
 
 /**
- * Whether a change comes before those that only use up room. Creating something again needs room
+ * Whether a change comes before those that only use up storage. Creating something again needs room
  * for a temporary stream, and a subject that moves is not stored until its new stream has it.
  */
 const isEarly = (change: Change): boolean =>
@@ -91,17 +91,19 @@ const isEarly = (change: Change): boolean =>
 function toStages(changes: Change[]): Ordered[][] {
   const needs = findNeeds(changes)
   const begun = new Set<Change>()
-  const sorted = new Set<Change>()
+  const placed = new Set<Change>()
 
-  const sort = (change: Change): Ordered[] => {
+  const placeAfterNeeds = (change: Change): Ordered[] => {
     if (begun.has(change)) return []
     begun.add(change)
-    const earlier = needs.get(change)!.flatMap(sort)
-    const needed = needs.get(change)!.filter((other) => sorted.has(other))
-    sorted.add(change)
+    const earlier = needs.get(change)!.flatMap(placeAfterNeeds)
+    // In a cycle, a needed change is begun but not yet placed. It is not waited for.
+    const needed = needs.get(change)!.filter((other) => placed.has(other))
+    placed.add(change)
     return [...earlier, {change, needed}]
   }
 
   const configs = changes.filter(({kind}) => kind !== 'key')
-  return [configs.filter(isEarly), configs, changes].map((stage) => stage.flatMap(sort))
+  // The lists overlap. A change stays in the first stage that reaches it.
+  return [configs.filter(isEarly), configs, changes].map((stage) => stage.flatMap(placeAfterNeeds))
 }

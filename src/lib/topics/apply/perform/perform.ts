@@ -32,7 +32,7 @@ export const isReconfiguring = (error: unknown): boolean =>
   error instanceof ApiError && RECONFIGURING.includes(error.errCode)
 
 /**
- * Applies a change.
+ * Applies a change, and checks that the server has saved a changed configuration.
  *
  * @param consumerChanges are applied together with their stream if it is created again
  * @throws as checkUnchanged, recreateStream and the requests
@@ -101,6 +101,7 @@ async function performOnStream(
   consumerChanges: ConsumerChange[],
   announcement: Announcement,
 ) {
+  // A change is both the operation and the loss that was announced for it.
   await checkUnchanged(api, change, change)
   switch (change.action) {
     case 'create':

@@ -28,9 +28,9 @@ const defined = (configs: (ConsumerConfig | undefined)[]) =>
   configs.filter((config) => config !== undefined)
 
 /** A consumer before and after its stream is created again. Without `after`, it is deleted. */
-type Pair = {name: string; before?: ConsumerConfig; after?: ConsumerConfig}
+type ConsumerPair = {name: string; before?: ConsumerConfig; after?: ConsumerConfig}
 
-/** A stream was deleted and could not be restored. The result is a file for `apply`. */
+/** A stream may be gone. The `result` is its old configuration, as a file for `apply`. */
 export class DeletedError extends CliError {}
 
 /** The server refused the configuration under a temporary name, so nothing was deleted. */
@@ -62,8 +62,11 @@ export async function recreateStream(
   }
 
   const pairs = await collectConsumers(api, name, changes)
-  await accepted(rehearse(api, before, after, defined(pairs.map((pair) => pair.after))))
-  const canContinue =
+  await explainFailedRehearsal(
+    rehearse(api, before, after, defined(pairs.map((pair) => pair.after))),
+  )
+  // `fixed` has the changed fields that cannot be updated, so a new `first_seq` takes precedence.
+  const canContinueSequence =
     (await jetstreamHas(api, 'firstSequence')) && !change.fixed.includes('first_seq')
   const {state} = (await checkUnchanged(api, change, change))!
 
@@ -74,24 +77,24 @@ export async function recreateStream(
 
   const existing = defined(pairs.map((pair) => pair.before))
   const lost = `${counted(state.messages, 'message')} and the positions of ${counted(existing.length, 'consumer')}`
-  const file = {streams: [{...before, consumers: existing}]}
+  const fileToRestore = {streams: [{...before, consumers: existing}]}
   await remove(api, () => deleteStream(api, name, announcement)).catch((error) => {
     const reason = describeError(error).message
     throw new DeletedError(`it may have been deleted, along with ${lost}: ${reason}`, {
-      result: file,
+      result: fileToRestore,
     })
   })
 
-  const next = canContinue ? plus(state.last_seq, 1) : 0
+  const nextSequence = canContinueSequence ? plus(state.last_seq, 1) : 0
   try {
-    await createOrFind(api, after, next, announcement)
+    await createOrFind(api, after, nextSequence, announcement)
   } catch (error) {
     const reason = describeError(error).message
-    await createOrFind(api, before, next, announcement).catch(() => {
+    await createOrFind(api, before, nextSequence, announcement).catch(() => {
       throw new DeletedError(
         `deleted, along with ${lost}, and could not be created again: ${reason}`,
         {
-          result: file,
+          result: fileToRestore,
         },
       )
     })
@@ -115,7 +118,7 @@ async function collectConsumers(
   api: JetStreamApi,
   stream: string,
   changes: ConsumerChange[],
-): Promise<Pair[]> {
+): Promise<ConsumerPair[]> {
   const listing = await listReachableConsumers(api, stream)
   const [missing] = listUnreachable(listing)
   if (missing) throw new CliError(`not deleted, because its consumer ${missing.join(' ')}`)
@@ -131,7 +134,7 @@ async function collectConsumers(
   const existing = listing.items
     // Servers create these themselves, for mirrors and sources.
     .filter(({config}) => !config.direct && !config.sourcing)
-    .map(({name, config}): Pair => {
+    .map(({name, config}): ConsumerPair => {
       const change = changes.find(({consumer}) => consumer === name)
       const before = withoutServerMetadata({...config, name})
       return {name, before, after: change ? change.after : before}
@@ -144,17 +147,19 @@ async function collectConsumers(
 /**
  * Creates a stream, unless an attempt without a response did.
  *
- * @param next the sequence of its first message, 0 for the default. Mirrors of the deleted stream
- *   would skip messages whose sequences are lower than before
+ * @param nextSequence the sequence of its first message, 0 for the default. Mirrors of the deleted
+ *   stream would skip messages whose sequences are lower than before
  */
 async function createOrFind(
   api: JetStreamApi,
   config: StreamConfig,
-  next: Integer,
+  nextSequence: Integer,
   announcement: Announcement,
 ): Promise<void> {
   const first =
-    next > 1 && !config.mirror ? {first_seq: maxInteger(next, config.first_seq ?? 0)} : {}
+    nextSequence > 1 && !config.mirror
+      ? {first_seq: maxInteger(nextSequence, config.first_seq ?? 0)}
+      : {}
   const initial = {...config, ...first, sealed: false}
   const deadline = createDeadline(api)
   const create = () => createStream(api, {config: initial}, announcement)
@@ -178,7 +183,7 @@ async function createOrFind(
 async function createConsumers(
   api: JetStreamApi,
   stream: string,
-  pairs: Pair[],
+  pairs: ConsumerPair[],
   announcement: Announcement,
 ): Promise<void> {
   const failed: string[] = []
@@ -213,13 +218,15 @@ export async function recreateConsumer(
   // Rehearse with all consumers: their number is limited, and those of a work queue must not select
   // the same messages.
   const all = await collectConsumers(api, stream.name, [change])
-  await accepted(rehearse(api, stream, stream, defined(all.map((pair) => pair.after))))
+  await explainFailedRehearsal(
+    rehearse(api, stream, stream, defined(all.map((pair) => pair.after))),
+  )
   await checkUnchanged(api, change, change)
   await remove(api, () => deleteConsumer(api, stream.name, consumer, announcement))
   await createConsumers(api, stream.name, [{name: consumer, before, after}], announcement)
 }
 
-const accepted = (rehearsal: Promise<void>): Promise<void> =>
+const explainFailedRehearsal = (rehearsal: Promise<void>): Promise<void> =>
   rehearsal.catch((error) => {
     const {message, hint, exitCode} = describeError(error)
     const Failure = error instanceof ApiError ? RehearsalError : CliError

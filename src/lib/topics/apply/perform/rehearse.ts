@@ -43,19 +43,19 @@ export async function rehearse(
 ): Promise<void> {
   const name = `${TEMPORARY}${Math.random().toString(36).slice(2, 12)}`
   const config = isolated(after, name)
-  const own = Announcement.forOwnData(name)
+  const announcement = Announcement.forOwnData(name)
 
   try {
-    await createStream(api, {config}, own).catch((error) => {
-      const isShort = error instanceof ApiError && NO_ROOM.includes(error.errCode)
-      if (!isShort || !sharesSpace(before, after)) throw error
-      return createStream(api, {config: shrink(config, before)}, own)
+    await createStream(api, {config}, announcement).catch((error) => {
+      const isOutOfRoom = error instanceof ApiError && NO_ROOM.includes(error.errCode)
+      if (!isOutOfRoom || !sharesSpace(before, after)) throw error
+      return createStream(api, {config: shrink(config, before)}, announcement)
     })
     for (const consumer of consumers) {
-      await putConsumer(api, name, isolatedConsumer(consumer, name), own, 'create')
+      await putConsumer(api, name, isolatedConsumer(consumer, name), announcement, 'create')
     }
   } finally {
-    await remove(api, () => deleteStream(api, name, own)).catch((error) => {
+    await remove(api, () => deleteStream(api, name, announcement)).catch((error) => {
       throw new CliError(
         `the temporary stream ${name} could not be deleted: ${describeError(error).message}`,
         {
@@ -72,11 +72,13 @@ export function toRehearsed(before: StreamConfig, after: StreamConfig): StreamCo
   return sharesSpace(before, after) ? shrink(config, before) : config
 }
 
+/** Reserves only the bytes that the stream needs beyond those of `before`, and at least one. */
 const shrink = (config: StreamConfig, before: StreamConfig): StreamConfig => ({
   ...config,
   max_bytes: maxInteger(minus(config.max_bytes!, before.max_bytes!), 1),
 })
 
+/** Whether both reserve bytes in the same way, so that `after` can reuse those of `before`. */
 const sharesSpace = (before: StreamConfig, after: StreamConfig): boolean =>
   Number(before.max_bytes) > 0 &&
   Number(after.max_bytes) > 0 &&
@@ -87,7 +89,7 @@ const sharesSpace = (before: StreamConfig, after: StreamConfig): boolean =>
 function isolated(config: StreamConfig, name: string): StreamConfig {
   const {mirror, sources, subject_transform: transform, republish} = config
   const subjects = listStoredSubjects(config)
-  const inside = <T extends Transform>({src, dest, ...rest}: T) => ({
+  const withPrefix = <T extends Transform>({src, dest, ...rest}: T) => ({
     ...rest,
     src: src && `${name}.${src}`,
     dest: dest && `${name}.${dest}`,
@@ -101,12 +103,12 @@ function isolated(config: StreamConfig, name: string): StreamConfig {
     subjects: subjects.length > 0 ? subjects.map((subject) => `${name}.${subject}`) : undefined,
     mirror: mirror && isolatedOrigin(mirror, name),
     sources: sources?.map((source) => isolatedOrigin(source, name)),
-    subject_transform: transform && inside(transform),
-    republish: republish && inside(republish),
+    subject_transform: transform && withPrefix(transform),
+    republish: republish && withPrefix(republish),
   }
 }
 
-/** Nothing answers on the prefix of this API. */
+/** Points a mirror or source at an API prefix on which nothing answers, without its `consumer`. */
 const isolatedOrigin = ({consumer: _, ...origin}: StreamSource, name: string): StreamSource => ({
   ...origin,
   external: {api: `${name}.api`, deliver: `${name}.deliver`},

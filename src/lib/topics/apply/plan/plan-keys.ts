@@ -19,7 +19,7 @@ import {type Change, isStreamChange, type KeyChange, type StreamChange} from './
  * If the bucket has more than this many times as many keys as the files, only the wanted keys are
  * read.
  */
-const MANY_OTHERS = 10
+const FULL_SCAN_FACTOR = 10
 /** The maximum number of keys that are selected at once. */
 const MAX_FILTERS = 100
 
@@ -63,9 +63,11 @@ async function planBucketKeys(
   reporter: Reporter,
 ): Promise<KeyChange[]> {
   const config = change?.after ?? info!.config
-  const isDeleted = change?.action === 'recreate' && !change.forbidden
-  const hasKeys = info && !isDeleted && !config.mirror
-  const current = hasKeys ? await compareKeys(Bucket.of(api, info), keys, reporter) : undefined
+  const isRecreated = change?.action === 'recreate' && !change.forbidden
+  const keepsCurrentKeys = info && !isRecreated && !config.mirror
+  const current = keepsCurrentKeys
+    ? await compareKeys(Bucket.of(api, info), keys, reporter)
+    : undefined
 
   const found: KeyChange[] = []
   for (const [key, data] of keys) {
@@ -77,7 +79,7 @@ async function planBucketKeys(
       kind: 'key',
       stream,
       key,
-      action: isDeleted ? 'recreate' : action,
+      action: isRecreated ? 'recreate' : action,
       value: {data, revision},
       differences: [],
       fixed: [],
@@ -101,10 +103,12 @@ async function compareKeys(bucket: Bucket, keys: Keys, reporter: Reporter) {
     if (data) found.set(key, value.equals(data) ? 'same' : revision)
   }
 
+  // The scan takes back a value if the key has a newer entry.
   const withdraw = (key: string) => found.delete(key)
   const scan = (selected: string[]) =>
     scanKeys(bucket, {message}, {keys: selected, withdraw, reporter})
-  if (integerOrZero(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
+  if (integerOrZero(bucket.info?.state.num_subjects) <= FULL_SCAN_FACTOR * keys.size) {
+    // An empty list selects all keys.
     await scan([])
     return found
   }
@@ -125,9 +129,9 @@ function findKeyProblem(
 ): string | undefined {
   if (mirror) return 'the bucket is a mirror; set the key in its origin'
   const size = data.length + encodeHeaders([revisionHeader(revision)])!.length
-  const takes = (who: string, limit: Integer) =>
+  const tooLargeFor = (who: string, limit: Integer) =>
     `it is ${formatNumber(size)} bytes with its headers, but ${who} allows at most ${formatNumber(limit)}`
-  if (bucketLimit > 0 && size > bucketLimit) return takes('the bucket', bucketLimit)
+  if (bucketLimit > 0 && size > bucketLimit) return tooLargeFor('the bucket', bucketLimit)
   const serverLimit = getServerInfo(connection).max_payload
-  return size > serverLimit ? takes('the server', serverLimit) : undefined
+  return size > serverLimit ? tooLargeFor('the server', serverLimit) : undefined
 }
