@@ -123,7 +123,8 @@ export async function saveStream(
         if (attempt === ATTEMPTS) throw error
         hooks.reporter.inform(`Restarting the backup of ${stream}: ${error.message}`)
         await untilReachable(api, stream)
-        if (error.hint === CONSUMER_HINT && !(await haveConsumersLeaders(api, stream))) throw error
+        const isConsumerFailure = error.hint === CONSUMER_HINT
+        if (isConsumerFailure && !(await haveConsumersLeaders(api, stream))) throw error
       }
     }
   } catch (error) {
@@ -275,7 +276,8 @@ async function takeSnapshot(
     hooks.progress?.(meter)
     return {description: {config, state, archive: meter.end()}, chunks, meter}
   } catch (error) {
-    if (error instanceof ApiError && error.description.includes('no impl')) {
+    const isNotImplemented = error instanceof ApiError && error.description.includes('no impl')
+    if (isNotImplemented) {
       throw new UnsupportedError('this server cannot back up streams with memory storage', {
         cause: error,
       })
@@ -362,7 +364,8 @@ function startDownload({connection, timeout}: JetStreamApi, file: number, hooks:
     if (isStopped) return
 
     try {
-      if (frame.end > frame.start) return receiveChunk(frame)
+      const hasBody = frame.end > frame.start
+      if (hasBody) return receiveChunk(frame)
 
       // An empty message ends the transfer, and its status says whether that is a failure.
       const {code = 0, description} = readStatus(frame) ?? {}

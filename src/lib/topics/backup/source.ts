@@ -55,7 +55,8 @@ async function readRange(path: string, range: Range, receiver: Receiver): Promis
 
     const {subject, headers, body, sequence} = entry
     const delivered = {sequence, time: toMilliseconds(entry.time), pending: 0}
-    if (receiver.message(createFrame(subject, headers, body), delivered)) return
+    const wantsToStop = receiver.message(createFrame(subject, headers, body), delivered)
+    if (wantsToStop) return
     receiver.chunk?.()
     if (receiver.busy) await receiver.busy
   }
