@@ -16,12 +16,12 @@ import {
   toLetterTarget,
 } from '#topics/dead-letters/remove.ts'
 import {
+  checkHasSelection,
+  createLetterSelector,
   idArg,
   letterChangeFlags,
-  needSelection,
   selectionFlags,
   selectionGroups,
-  selector,
 } from '#topics/dead-letters/select.ts'
 
 /** A dead letter to delete. */
@@ -66,9 +66,9 @@ export default class DeadLettersDrop extends NatsCommand {
   async run(): Promise<Dropped> {
     const {args, flags} = await this.parse(DeadLettersDrop)
     const selection = {...flags, ...args}
-    needSelection(selection)
+    checkHasSelection(selection)
     const decoder = await this.codecs.decoder(flags)
-    const findLetters = selector(selection, decoder, this.reporter, {isStrict: true})
+    const findLetters = createLetterSelector(selection, decoder, this.reporter, {isStrict: true})
     const api = await this.jetstream()
     const {stores, read} = await findLetters(api)
 

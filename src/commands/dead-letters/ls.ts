@@ -5,7 +5,7 @@ import {Args, examples} from '#core/flags/flags.ts'
 import {GONE} from '#topics/dead-letters/messages.ts'
 import {type LetterSummary, toLetterSummary} from '#topics/dead-letters/record.ts'
 import {renderLetters} from '#topics/dead-letters/render.ts'
-import {selectionFlags, selector} from '#topics/dead-letters/select.ts'
+import {createLetterSelector, selectionFlags} from '#topics/dead-letters/select.ts'
 
 export default class DeadLettersLs extends NatsCommand {
   readonly impact = 'reads'
@@ -42,7 +42,7 @@ The list does not contain the messages. Work queues and interest streams delete 
     }
 
     const decoder = await this.codecs.decoder(flags)
-    const findLetters = selector({...flags, ...args}, decoder, this.reporter)
+    const findLetters = createLetterSelector({...flags, ...args}, decoder, this.reporter)
     const selected = await findLetters(await this.jetstream())
 
     const letters: LetterSummary[] = []

@@ -39,13 +39,13 @@ import {
   warnOfLeftovers,
 } from '#topics/dead-letters/replay/report.ts'
 import {
+  checkHasSelection,
+  createLetterSelector,
   idArg,
   letterChangeFlags,
-  needSelection,
   type Selected,
   selectionFlags,
   selectionGroups,
-  selector,
 } from '#topics/dead-letters/select.ts'
 
 export default class DeadLettersReplay extends NatsCommand {
@@ -78,10 +78,10 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
     const {args, flags} = await this.parse(DeadLettersReplay)
     const {to} = flags
     const selection = {...flags, ...args}
-    needSelection(selection)
+    checkHasSelection(selection)
     if (to !== undefined) checkSubject(to, '--to')
     const decoder = await this.codecs.decoder(flags)
-    const findLetters = selector(selection, decoder, this.reporter, {isStrict: true})
+    const findLetters = createLetterSelector(selection, decoder, this.reporter, {isStrict: true})
 
     const api = await this.jetstream()
     const selected = await findLetters(api)

@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
 import {type LetterRecord, toLetterRecord} from '#topics/dead-letters/record.ts'
 import {renderLetter} from '#topics/dead-letters/render.ts'
-import {idArg, selectionFlags, selector} from '#topics/dead-letters/select.ts'
+import {createLetterSelector, idArg, selectionFlags} from '#topics/dead-letters/select.ts'
 import {MessageWriter} from '#topics/stream/messages.ts'
 
 export default class DeadLettersShow extends NatsCommand<LetterRecord> {
@@ -32,7 +32,7 @@ export default class DeadLettersShow extends NatsCommand<LetterRecord> {
     const printing = await this.codecs.printing({...flags, expression: undefined}, 'stored')
     // A decoder that only suggests --decode decodes nothing, so the expression must not get it.
     const expressionDecoder = printing.decoder?.isOnlyHinting ? undefined : printing.decoder
-    const select = selector({...flags, ...args}, expressionDecoder, this.reporter)
+    const select = createLetterSelector({...flags, ...args}, expressionDecoder, this.reporter)
     const selected = await select(await this.jetstream())
 
     const {decoder, form, format} = printing

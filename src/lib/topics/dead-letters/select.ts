@@ -66,7 +66,7 @@ export type LetterSelection = FlagValues<typeof selectionFlags> & {id?: Integer[
  *
  * @throws UsageError without a filter
  */
-export function needSelection({
+export function checkHasSelection({
   id,
   stream,
   consumer,
@@ -105,7 +105,7 @@ export type Selected = {
  * @returns a function that finds the dead letters. It throws a NotFoundError for an unknown id.
  * @throws UsageError for an invalid filter
  */
-export function selector(
+export function createLetterSelector(
   {id: ids = [], stream, consumer, subject, expression, since, store}: LetterSelection,
   decoder: Decoder | undefined,
   reporter: Reporter,

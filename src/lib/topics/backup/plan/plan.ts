@@ -47,7 +47,7 @@ import {
 import {describeRaised, findMirrorAhead, raiseEnd} from './mirrors.ts'
 import {describeFollowers, isolateCopy} from './neighbours.ts'
 import {SourcePosition} from './position.ts'
-import {checkRestoreTarget, checkServerCount, checkSettings, checkSubjects} from './target.ts'
+import {checkReadsNewFormat, checkServerCount, checkSettings, checkSubjects} from './target.ts'
 
 export type RestoreRequest = {
   folder: string
@@ -137,7 +137,7 @@ export async function planRestore(
   )
   const backup = {...request.backup, config}
 
-  if (isNew) checkRestoreTarget(await defaults.readAccount(), folder)
+  if (isNew) checkReadsNewFormat(await defaults.readAccount(), folder)
   notes.push(...(await checkSettings(api, config)))
   notes.push(...(await checkServerCount(api, config)))
   await checkSubjects(api, config)

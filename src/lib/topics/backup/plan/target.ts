@@ -30,7 +30,7 @@ export async function checkServerCount(api: JetStreamApi, config: StreamConfig):
 }
 
 /** @param info undefined if the user may not read it; the check then passes */
-export function checkRestoreTarget(info: AccountInfo | undefined, folder: string): void {
+export function checkReadsNewFormat(info: AccountInfo | undefined, folder: string): void {
   const version = findLevelVersion(info?.api?.level ?? 0) ?? OLDEST_VERSION
   if (!info || serverHas(version, 'newArchive')) return
 
