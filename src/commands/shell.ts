@@ -80,7 +80,7 @@ export default class ShellCommand extends NatsCommand {
       const editor = createLineEditor(shell)
       this.editor = editor
 
-      // Each context has its own prompt and history. `place` is its name, or a server's address.
+      // Each context has its own prompt and history.
       while (isOpen && shell.place === place) {
         for (const text of shell.takeContextNotices()) editor.notice(text)
         const command = await readCommand(editor)

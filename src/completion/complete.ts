@@ -110,7 +110,6 @@ export async function findCandidates(
   const isPath = /^(\.\.?|~)?[/\\]/.test(word)
   if (isPath && kind !== 'key' && kind !== 'object') return 'files'
   if (kind === 'topic') return select(suggestCommands({...line, node: root}, []), word)
-  // `new` is a name that does not exist yet, so it cannot be looked up.
   if (!kind || kind === 'new') return select(commands, word)
 
   const found = await findNames({kind, word, given})

@@ -73,7 +73,7 @@ class LineReader {
   read(words: string[]): CommandLine {
     let atCursor: Token | undefined
     for (const token of readTokens(words, {get: (written) => this.table.get(written)})) {
-      // The cursor is in the last word, and `end` is the position after the last word of a token.
+      // The cursor is in the last word.
       if (token.end < words.length) this.add(token)
       else if (token.end === words.length) atCursor = token
     }

@@ -72,11 +72,9 @@ export const bash: ShellAdapter = {
   },
   read([wordBreaks = '', line = '']) {
     const {words, kept, quote, isTarget} = readBashLine(line, wordBreaks)
-    // The cursor is at the file of a redirection.
     if (isTarget) return 'files'
 
     const print = ({value}: Candidate) => {
-      // Bash keeps the beginning of the word, and replaces only the rest.
       if (!value.startsWith(kept)) return undefined
       const rest = value.slice(kept.length)
       if (quote === "'") return rest.replaceAll("'", `'\\''`)

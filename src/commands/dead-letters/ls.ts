@@ -57,7 +57,6 @@ The list does not contain the messages. Work queues and interest streams delete 
         `In a work queue or interest stream, a message that reached the delivery limit and is ${GONE} was probably finished, but acknowledged too late`,
       )
     }
-    // This throws if --decode could not decode some bodies.
     decoder?.finish(letters)
     return letters
   }

@@ -89,7 +89,6 @@ Any other stream with the same subjects works as well, for example one in a file
       max_bytes: flags['max-bytes'] ?? DEFAULT_MAX_BYTES,
       num_replicas: flags.replicas ?? (hasClusterName ? 3 : 1),
     }
-    // `addStream` may change these fields if the server needs other values.
     const open = listUnsetFields({max_bytes: flags['max-bytes'], num_replicas: flags.replicas})
     const {info} = await addStream(this.changes, api, {config, open}, {})
 

@@ -65,7 +65,7 @@ Instances with the same name share the requests. Headers of the reply identify t
     ]
     warnOfFileBody(args.body, 'argument', this.reporter)
 
-    // NAME=VALUE becomes NAME:VALUE. The Go client accepts that form for this command only.
+    // The Go client accepts NAME=VALUE for this command only. It becomes NAME:VALUE here.
     const header = flags.header?.map((text) => text.replace(/^([^:=]+)=/, '$1:'))
     const answer = compileAnswer(
       {

@@ -99,7 +99,6 @@ function applyDefaultPermissions(
 ): void {
   const permissions = flags['clear-permissions'] ? {} : {...nats.default_permissions}
   applyPermissionFlags(permissions, splitPermissionFlags(flags))
-  // If there are none before and after, the field stays as it is.
   if (hasPermissions(permissions) || hasPermissions(nats.default_permissions)) {
     nats.default_permissions = permissions
   }

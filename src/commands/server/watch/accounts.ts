@@ -34,7 +34,7 @@ const readActiveAccounts = ({data}: ServerResponse) => {
   return new Map(used.map((account) => [account.acc, pickModelFields(account, ACCOUNT)]))
 }
 
-/** An account's activity on all servers. `now` and `before` are a server's last two responses. */
+/** An account's activity on all servers. */
 function toRow(id: string, samples: ServerSample<Map<string, Account>>[]) {
   const perServer = samples.flatMap(({now, before, elapsed}) => {
     const account = now.get(id)

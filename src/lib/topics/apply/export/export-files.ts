@@ -76,7 +76,7 @@ function findDomain(prefix: string | undefined, reporter: Reporter): string | un
   return named
 }
 
-/** Systems limit names of files to 255, and streams can have names of that length. */
+/** Systems limit names of files to 255 bytes, and streams can have names of that length. */
 const MAX_NAME_BYTES = 240
 
 /**

@@ -65,7 +65,7 @@ export async function recreateStream(
   await explainFailedRehearsal(
     rehearse(api, before, after, defined(pairs.map((pair) => pair.after))),
   )
-  // `fixed` has the changed fields that cannot be updated, so a new `first_seq` takes precedence.
+  // If the files change `first_seq`, the stream starts there instead of after its last message.
   const canContinueSequence =
     (await jetstreamHas(api, 'firstSequence')) && !change.fixed.includes('first_seq')
   const {state} = (await checkUnchanged(api, change, change))!

@@ -103,7 +103,6 @@ async function compareKeys(bucket: Bucket, keys: Keys, reporter: Reporter) {
     if (data) found.set(key, value.equals(data) ? 'same' : revision)
   }
 
-  // The scan takes back a value if the key has a newer entry.
   const withdraw = (key: string) => found.delete(key)
   const scan = (selected: string[]) =>
     scanKeys(bucket, {message}, {keys: selected, withdraw, reporter})
