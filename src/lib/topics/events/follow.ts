@@ -12,7 +12,6 @@ import type {EventWriter} from './event.ts'
 /**
  * Writes events until interrupted, and warns about forbidden subjects.
  *
- * @param hasMinimalRequests whether --minimal-requests is set
  * @throws PermissionViolationError if all are forbidden
  */
 export async function listen(
@@ -32,7 +31,6 @@ export async function listen(
       }
     },
     reporter,
-    /** Returns whether to continue, which needs a subscription that was not refused. */
     refused(error: unknown) {
       if (++refusedCount === sources.length) return false
       reporter.inform(`${describeError(error).message}: these events are missing`)

@@ -172,7 +172,6 @@ export function parseStanzas(text: string): AptSource[] {
   const sources: AptSource[] = []
   for (const stanza of lines.join('\n').split(/\n\s*\n/)) {
     const fields = new Map<string, string>()
-    // A line break ends a field unless the next line is indented.
     for (const field of stanza.split(/\n(?![ \t])/)) {
       const colon = field.indexOf(':')
       if (colon > 0) {

@@ -182,7 +182,6 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     const {apply, cluster = 1, config, context} = flags
     if (!apply) return undefined
     const {FollowedFiles} = await import('#topics/apply/follow.ts')
-    // The number of servers is unknown if a configuration file may connect them to others.
     const size = config === undefined ? cluster : undefined
     const files = new FollowedFiles(apply, {context, size, reporter: this.reporter})
     await files.read()

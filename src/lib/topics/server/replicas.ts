@@ -176,7 +176,7 @@ function listUnreliableFigures({delivered}: typeof CONSUMER, {state}: typeof STR
   return delivered.consumer_seq === 0 ? ['delivered_stream_seq'] : []
 }
 
-/** A name is '' if the problem is wider: one of the whole server has no names at all. */
+/** An empty name matches everything, so a problem of the whole server has no names at all. */
 const PROBLEM = textFields('account', 'stream', 'consumer', 'error')
 const HEALTH = {error: '', errors: [PROBLEM]}
 

@@ -135,8 +135,8 @@ type CsvValue = Integer | string | boolean
 type Field<R> = keyof R & string
 
 /**
- * A column for each field of a row: `{name: 'Name', mem: ['Memory', bytes]}`. Texts and counts need
- * no format. CSV has the names of the fields and raw values instead.
+ * The fields of a row that are shown: `{name: 'Name', mem: ['Memory', bytes]}`. Texts and counts
+ * need no format. CSV has the names of the fields and raw values instead.
  */
 export type Columns<R> = {
   [F in Field<R>]?:

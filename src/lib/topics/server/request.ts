@@ -68,7 +68,6 @@ type Request = {
 
 /** Base of the commands of `server request`, which print the response of each server. */
 export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>> {
-  // The Go client exits with 0 in these cases.
   static override goClient: GoCompatibility = {successes: [ExitCode.Partial, ExitCode.NotFound]}
 
   /** Prints each response unchanged, on one line, as it arrives. */

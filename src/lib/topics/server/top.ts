@@ -77,7 +77,7 @@ export function createSystemSource(
     async ask(question, maxWait) {
       const send = (options?: object) =>
         requestByIdOrThrow(nc, question.server, {...question, options}, Math.min(timeout, maxWait))
-      // With subscriptions, a response may be too large. Then they follow an outline, in parts.
+      // Subscriptions may not fit in one response, so they are fetched in parts after an outline.
       const details = DetailReader.createIfNeeded(nc, question, tooLargeEntries)
       const first = await send((details?.outlineQuestion ?? question).options)
       const answer =

@@ -53,7 +53,8 @@ export const stream = defineCheck({
         readSettled(() => streamInfo(api, name), isUnsettled),
       )
       const lagLimit = findLagLimit(info, options)
-      // The origin of a mirror gets more time: its answer waits behind messages on the same link.
+      // The origin of a mirror gets half the timeout, because its answer waits behind the messages
+      // on the same link.
       const origin = lagLimit
         ? await readOrigin(api, info, info.config.mirror, api.timeout / 2)
         : undefined

@@ -119,7 +119,7 @@ export type Twin = {
 
 /** A stream with everything that the checks need. */
 export type StreamFacts = {
-  /** Whether the stream has fewer replicas than its configuration asks for. */
+  /** Whether the stream has fewer replicas than its configuration asks for, and is not moving. */
   lacksReplicas: boolean
   stream: LintedStream
   consumers: Consumer[]

@@ -1,6 +1,6 @@
 // The servers that keep a stream or consumer form a RAFT group: a leader and its followers. During
-// a move, `cluster.desired` lists the target servers. A `pending` peer is joining or leaving, and
-// is not a member of the group.
+// a move or a change of the number of replicas, `cluster.desired` lists the target servers. A
+// `pending` peer is joining or leaving, and is not a member of the group.
 
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'

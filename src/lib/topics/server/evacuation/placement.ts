@@ -46,7 +46,7 @@ export type PlacedStream = {
   holders: string[]
 }
 
-/** Where the streams of all accounts are. A key of `streams` joins account ID and name. */
+/** Where the streams of all accounts are. A key of `streams` has account ID and stream name. */
 export type ClusterPlacement = {hosts: JetStreamServer[]; streams: Map<string, PlacedStream>}
 
 /**

@@ -31,7 +31,6 @@ const MANY_CONSUMERS = 100
 /** Fewer old revisions do not matter. */
 const MANY_REVISIONS = 1000
 
-/** Twice the limit, or twice the usage if that is higher. */
 const doubleLimit = (limit: Integer, used: Integer = 0) => times(2, maxInteger(limit, used))
 
 /** Flags that double the message and byte limits: all that are set, or those nearly reached. */
