@@ -28,7 +28,7 @@ export const tagFlag = (summary: string) => repeatable('TAG', summary, {emptyMea
 export const cleanTag = (tag: string): string => tag.trim().toLowerCase()
 const clean = (tags: string[]) => [...new Set(tags.map(cleanTag).filter(Boolean))]
 
-/** Returns the `tags` field to assign to claims. It is undefined if no tag is left. */
+/** Returns an object to assign to claims. Its `tags` is undefined if no tag is left. */
 export function withTags(
   tags: string[] = [],
   added: string[] = [],

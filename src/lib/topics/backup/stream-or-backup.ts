@@ -91,7 +91,6 @@ async function openStream(
   const api = await connect()
   const stream = await pickStream(api, name, {select})
   const slice = await resolveSlice(api, stream, range, reporter)
-  // The range is empty, so there is nothing to read.
   if (!slice) return {stream}
   return {stream, read: (receiver) => readSlice(api, slice, receiver, {reporter, interrupt})}
 }

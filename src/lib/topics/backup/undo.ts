@@ -109,7 +109,6 @@ async function removeStream(
 ): Promise<boolean> {
   const {name} = description.config
   const find = () => ifFound(streamInfo(api, name, timeout))
-  // The verdict is the server's final response to the restore.
   if (!upload.verdict) {
     // Ends the restore, so that no stream is created later.
     const exists = (await find()) !== undefined

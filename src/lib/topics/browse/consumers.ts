@@ -66,7 +66,6 @@ Press a to create one, or tab for the messages.`,
         ? findProgressProblems(await observe(createSample(info, consumers)))
         : []
 
-      // `created` is empty for a consumer that cannot be reached.
       for (const consumer of consumers.filter(({created}) => created)) {
         lagHistory.set(
           consumer.name,

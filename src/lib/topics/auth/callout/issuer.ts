@@ -69,7 +69,6 @@ export function createOperatorIssuer(operator: Operator, role: string | undefine
     signUser(opened, grant) {
       const account = findAccount(grant.account)
       const chosen = role === undefined ? undefined : findRole(account, role)
-      // A signing key without a role has no template.
       if (chosen?.template && grant.permissions) {
         throw new CliError(`the role ${role} sets the permissions, so the command cannot set them`)
       }

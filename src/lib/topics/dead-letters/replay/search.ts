@@ -104,8 +104,7 @@ export async function searchStream(
   }
 
   const {name, retention} = place.stream.config
-  // Work queues allow no other consumer, and on old servers one would delete messages of an
-  // interest stream.
+  // In a work queue or interest stream, a temporary consumer could be refused or delete messages.
   if (retention !== 'limits') {
     await requestEach(place, filter, range, check)
     return found

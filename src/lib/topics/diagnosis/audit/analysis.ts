@@ -102,7 +102,6 @@ function run(
   {configuration = {}, reads = 'variables of servers', ...check}: AuditCheck,
   facts: AuditFacts,
 ): Checked {
-  // `reads` names the part of the archive that the check needs.
   if (!facts.parts.has(reads)) return ['SKIP', [`the archive has no ${reads}`]]
 
   const values = Object.entries(configuration).map(([name, {default: value, unit}]) => [
@@ -139,7 +138,7 @@ function countOutcomes(checks: Result[]): Analysis['outcomes'] {
   }
 }
 
-// The shape of a saved report, for `fitToModel`. The values are the defaults of missing fields.
+// These models give `fitToModel` the shape of a saved report.
 const CHECK_MODEL: CheckInfo = {code: '', suite: '', name: '', description: '', configuration: {}}
 const RESULT_MODEL = {
   check: CHECK_MODEL,
