@@ -5,7 +5,7 @@
 // 2. Forced: the promise of `listen` rejects. The command prints its error and closes connections.
 // 3. Expired: `expired` resolves, and the command ends, whatever it still waits for.
 // With --drain-timeout, SIGTERM first begins draining: the command only finishes the work that it
-// has. The three phases follow when that time is up.
+// has. The three phases follow when that time is up, or at another signal.
 
 import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'

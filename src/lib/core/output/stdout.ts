@@ -18,7 +18,6 @@ let failCommand: (error: unknown) => void = () => {}
 /** Set by `continueWithoutOutput`. From then on, write errors do not end the command. */
 let errorTolerance: {firstError?: unknown; onFirstError?: () => void} | undefined
 
-/** The functions that `beforeEnd` has registered. */
 let lastLinePrinters: (() => void)[] = []
 
 /**

@@ -57,7 +57,7 @@ const LISTS: {[kind in EndpointKind]?: DetailedList} = {
   },
 }
 
-/** Consecutive entries. `start` is the index of the first in its page, and `size` is in bytes. */
+/** Consecutive entries, with the index of the first in its page, and their estimated bytes. */
 type Part = {start: number; entries: [Json, ...Json[]]; size: number}
 
 /** Sends one request with these options to the server of the outline. */

@@ -441,7 +441,7 @@ class Broadcast {
     return {faults: [...faults, ...unfinished, ...unknown], serverCount: serverCount}
   }
 
-  /** A fault for each server that the others count, but that has sent nothing at all. */
+  /** A fault for each server that is counted or expected, but has sent nothing at all. */
   private listUnknownFaults(): AnswerFault[] {
     const {faults, knownServers} = this
     const knownNames = [...knownServers.values()].map(({name}) => name)

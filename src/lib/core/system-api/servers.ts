@@ -13,7 +13,7 @@ import {
   UNNAMED,
 } from './answer.ts'
 
-/** The monitoring endpoints of servers. `KindFacts` explains the fields. */
+/** The monitoring endpoints of servers. */
 export const REQUEST_KINDS = {
   ACCOUNTZ: {file: 'accounts'},
   CONNZ: {file: 'connections', list: 'connections', total: 'total'},

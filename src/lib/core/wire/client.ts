@@ -160,7 +160,7 @@ export class Client implements TransportOwner, ConnectionOwner {
     }
   }
 
-  /** Fails the login that nats.js waits for. Undefined once a login has succeeded. */
+  /** Fails the login that nats.js waits for. Undefined from a login until the next attempt. */
   private get rejectLogin(): ((error: Error) => void) | undefined {
     return this.handler.connectError
   }

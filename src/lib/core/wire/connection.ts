@@ -1,4 +1,4 @@
-// This file has our changes to nats.js, in subclasses of two of its classes. Commands use the
+// This file changes the behaviour of nats.js, in subclasses of two of its classes. Commands use the
 // `Connection`. Its field `protocol` is the `Handler`, which writes and reads the protocol. `super`
 // is always nats.js, because no other file overrides these methods.
 import {

@@ -251,8 +251,8 @@ export class Link {
 
   /**
    * The longest time that the data before the oldest unanswered PING may need to reach the server.
-   * Without such a PING, all unconfirmed data counts. The operating system accepts a message at
-   * once, but the server sends nothing until it has all of it.
+   * Without such a PING, all unconfirmed data counts. The operating system accepts a message long
+   * before the server has all of it, and until then the server does not respond to it.
    */
   get uploadTime(): number {
     const bytes = (this.oldestPing?.sentBytes ?? this.sentBytes) - this.confirmedBytes

@@ -3,7 +3,7 @@
 // `Connection.flush` throws the refusal, unless its subject is expected to be refused.
 import type {PermissionViolationError, ProtocolHandler} from '@nats-io/nats-core/internal'
 
-/** Makes sure that each refusal of a connection fails one operation. */
+/** Keeps the latest refusal that nothing else has handled, so that the next flush throws it. */
 export class Refusals {
   /** Subjects whose refusal is handled by the code that publishes to them. */
   readonly expectedSubjects = new Set<string>()

@@ -18,7 +18,7 @@ const CHECK_MS = 50
 const MAX_PING_DELAY_MS = 250
 /** A PONG that takes less than this, besides the round trip, has not waited behind other data. */
 const MAX_UNDELAYED_PONG_MS = 100
-/** The user is told the reason for a wait when it has lasted this much longer than --timeout. */
+/** A wait is explained to the user if it outlasts both its limit and --timeout by this much. */
 export const NOTICE_MS = 250
 
 /** The time that a server has had to respond. If it outlasts --timeout, the reason is printed. */

@@ -34,7 +34,7 @@ export type Finding = {
 /** Begins the evidence of a note about something that could not be judged. */
 export const NOT_CHECKED = 'not checked'
 
-/** Advice about something that is not wrong. Functions that ignore the severity also take this. */
+/** Advice, or something that was not checked. Functions that ignore the severity also take this. */
 export type Note = Omit<Finding, 'severity'>
 
 /**

@@ -122,7 +122,7 @@ export function prepareReports(paths: ReportPaths, reporter: Reporter, isJson = 
   }
 }
 
-/** Several reports may go to the same pipe or device, but not to the same file or to stdout. */
+/** Reports may share a pipe or device, but no two may share a regular file or stdout. */
 function checkDistinctTargets(files: {format: Format; path: string; target: string}[]): void {
   for (const [i, {format, target, path}] of files.entries()) {
     const other = files.slice(0, i).find((earlier) => earlier.target === target)

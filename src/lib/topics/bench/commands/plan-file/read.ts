@@ -123,7 +123,7 @@ function optionalEntries(
 /**
  * The items of the list `name`. Adds a fault if the list is missing or empty.
  *
- * @param example a valid list, for the fault
+ * @param example a valid list, for the fault if the value is no list
  */
 function requiredItems(
   document: YamlDocument,

@@ -1,7 +1,7 @@
 // This file compares saved results. `groupResults` decides which belong together, and each result
 // of a group is compared with the first one, figure by figure. A figure is a measured value, such
 // as the rate, P99 or a count of faults. A result of --find-rate (a search) has a highest rate, but
-// only one run, so it has its own rules. `files` always has one list of results for each file.
+// only one run, so it has its own rules. A parameter `files` has a list of results for each file.
 
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import {bytes, formatNumber} from '#core/output/human.ts'

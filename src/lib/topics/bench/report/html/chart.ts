@@ -28,7 +28,7 @@ export type Tip = {
   from: number
   to: number
   title: string
-  /** One for each line of the chart. `value` is the text for `y`. */
+  /** The rows of the box, each for one line of the chart. `value` is the text for `y`. */
   values: {label: string; value: string; color: number; y: number}[]
 }
 

@@ -42,8 +42,8 @@ const POINTS_PER_NINE = 24
 type Curve = ChartLine & {label: string; valueAt: (x: number) => number | undefined}
 
 /**
- * A curve for each run. Of each result, the run with the median rate is drawn last, over the
- * others, which are faint and have no tips.
+ * A curve for each run that has at least two points. Of each result, the run with the median rate
+ * is drawn last, over the others, which are faint and have no tips.
  */
 const createCurves = (
   shown: ShownResult[],
