@@ -338,7 +338,6 @@ class RunningBenchmark {
   private async watch(running: Promise<unknown>, start: number): Promise<Run['timeline']> {
     const {signal, observer} = this.env
     const {plan, members} = this.groupOptions
-    // The messages of each client by its number, and then the errors of each client.
     const counters = new Float64Array(this.groupOptions.counters)
     const timeline = new TimelineRecorder()
     const finished = new AbortController()

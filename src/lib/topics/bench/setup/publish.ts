@@ -136,8 +136,8 @@ async function findOrCreate(
 type WantedConfig = StreamConfig & {subjects: string[]}
 
 /**
- * The configuration for --create, as in the Go client. It also allows atomic and fast batches, so
- * that all ways of publishing can be compared on the same stream.
+ * The configuration for --create, as in the Go client. Where possible, it also allows atomic and
+ * fast batches, so that all ways of publishing can be compared on the same stream.
  */
 function toWantedConfig(
   plan: SettingsWith<'subject' | 'stream'>,

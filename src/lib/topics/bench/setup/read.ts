@@ -93,7 +93,6 @@ export async function setUpGetting(context: SetupContext<'stream'>): Promise<Wor
   return toGetSetup(info, collectGetFacts(info))
 }
 
-/** `available` limits the messages of a run, and `where` is for the error if they are too few. */
 const toGetSetup = (
   {config, cluster}: StreamInfo,
   facts: GetFacts,

@@ -217,7 +217,7 @@ export class BenchClient {
     })
   }
 
-  /** @param clientNumber of the client, from 0, which selects its server */
+  /** @param clientNumber counts from 0, and selects the server of the client */
   static async open(
     settings: Settings,
     reporter: Reporter,

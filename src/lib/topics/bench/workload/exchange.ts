@@ -328,7 +328,6 @@ export class Exchange implements Receiver<void> {
 
       const sinceFirstSent = now - inFlight.firstSent(index)
       const sinceLastSent = now - inFlight.lastSent(index)
-      // The last argument only decides whether the user is told about the delay.
       const isLate = isOverdue(connection, sinceLastSent, api.timeout, sinceFirstSent)
       const mustGiveUp = isOverdue(connection, sinceFirstSent, maxWait)
       // A service may still be working on a late request, unless that was refused or may be lost.

@@ -28,7 +28,7 @@ const RETRY_MS = 100
 const DRAIN_CHECK_MS = 100
 /** `Acks` can report the bytes of confirmed messages, but a subscriber counts them on arrival. */
 const UNCOUNTED_BYTES = 0
-/** A subscriber continues for this time, to find out which messages are lost. */
+/** A subscriber continues for at most this time, to find out which messages are lost. */
 const READ_AFTER_INTERRUPT_MS = 2000
 
 /**

@@ -85,7 +85,7 @@ export function applyOptions(
   return config
 }
 
-/** These flags have another form than their fields. All other values are copied as they are. */
+/** The flags in CONSUMER_FIELDS whose values cannot be copied to their fields as they are. */
 const CONVERSIONS_BY_FLAG: {
   [flag: string]: (value: never, base: ConsumerConfig, now: Date) => unknown
 } = {

@@ -164,8 +164,8 @@ export function listOpenQuestions(
 
 /**
  * Checks what is possible before connecting: that there is a terminal if something without a
- * default is missing, and that the flags fit the mode (push or pull). With NATS_COMPAT=go, others
- * are deleted from `options` instead.
+ * default is missing, and that the flags fit the mode (push or pull). With NATS_COMPAT=go, flags
+ * of the other mode are deleted from `options` instead.
  *
  * @param isDraft whether the configuration is only validated or saved, which needs no stream
  * @throws UsageError

@@ -187,7 +187,7 @@ export class Deliveries {
     if (held > 0) this.workerLoad.busyMs += snapshot.received - previous.received
   }
 
-  /** Whether it has outlasted each ack wait, and the time that an answer may need to reach us. */
+  /** Whether the oldest open delivery has outlasted the longest ack wait by more than ROUTE_MS. */
   private isOldestLongOverdue(): boolean {
     const [oldest] = this.open.values()
     const age = this.caughtUpAt - (oldest?.latestStart ?? Infinity)

@@ -47,10 +47,7 @@ export function parseAgents(text: string): Selection {
   throw invalid(`must be a number of agents from 1 to ${MAX_AGENTS}`)
 }
 
-/**
- * `version` is the version of nats on the agent. `job_protocol` is the version of the messages
- * about jobs, which must equal PROTOCOL. `coordinator` is set while the agent has a job.
- */
+/** `version` is the version of nats on the agent. */
 type FoundAgent = AgentState & {id: string; version: string}
 
 export class Agents {

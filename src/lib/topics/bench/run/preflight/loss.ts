@@ -31,7 +31,7 @@ type StoringStreams = {
   routes?: Routes
 }
 
-/** Loaded on demand, because most benchmarks delete nothing. */
+/** Loaded on demand, because only a benchmark that uses an existing stream needs it. */
 const loadEffects = () => import('./effects.ts')
 
 export type BenchmarkForecast = {

@@ -45,10 +45,10 @@ const FATAL_EXIT_CODES: number[] = [
   ExitCode.NotFound,
   ExitCode.Unreachable,
 ]
-/** `waitForEmptyQueues` waits at least this long for a system that is slow, but available. */
+/** `waitForEmptyQueues` does not give up sooner on a system that is slow, but available. */
 const MIN_QUEUE_WAIT_MS = 60_000
 const RETRY_MS = 250
-/** A sixteenth of the usual first rate, which would give a slow service minutes of work. */
+/** The usual first rate would give a slow service minutes of work, so this is a sixteenth of it. */
 const FIRST_REQUEST_RATE = 6.25
 
 /**
