@@ -1,6 +1,7 @@
 // The TTL of a value is what the user asks for. Its lifetime is the time after which the server
-// really removes it. The maximum age of the bucket can shorten it. In a bucket with a history, the
-// server raises it to the marker TTL, which is how long the marker of an expired key is kept.
+// really removes it. The maximum age of the bucket can shorten the lifetime. In a bucket with a
+// history, servers since 2.11.2 raise a shorter TTL to the marker TTL, which is how long the marker
+// of an expired key is kept.
 // The server removes only the revision that has expired. So an older value that lasts longer comes
 // back, and an older marker that lasts longer hides the expiry from watchers.
 // `bucket.info` is undefined if the user may not read the settings of the bucket.

@@ -37,7 +37,7 @@ const RECOUNT_CHUNKS_AFTER_MS = 1000
  * chunks.
  */
 const INTERRUPTED_TIMEOUT_MS = 350
-/** The wait for a removal is this much longer than its timeout, so that its error is reported. */
+/** After an interruption, a removal gets this much more than its timeout to report its error. */
 const TIMEOUT_MARGIN_MS = 100
 
 type NewObject = Pick<ObjectMeta, 'bucket' | 'name' | 'description' | 'headers' | 'metadata'> & {

@@ -1,5 +1,5 @@
 // `object sync` works in two steps. `planUpload` or `planDownload` compares the files of a folder
-// with the objects of a bucket, and lists the actions that make both equal. `performActions` then
+// with the objects of a bucket, and lists the transfers and any deletions. `performActions` then
 // performs them. A transfer that cannot be planned stays in the list, and is reported as failed.
 import {createHash} from 'node:crypto'
 import {createReadStream, lstatSync, type Stats} from 'node:fs'

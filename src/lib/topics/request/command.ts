@@ -75,7 +75,7 @@ type RequestFlags = FlagValues<typeof requestFlags>
 /** What to send, and how to print the replies. */
 type RequestPlan = {
   composer: Composer
-  /** The program of --translate. A plan has this or a `decoder`, but not both. */
+  /** The program of --translate. A plan with it has no `decoder`. */
   translation?: Translation
   decoder?: Decoder
   /** The template of --format. */
@@ -268,7 +268,6 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       for (const line of headerLines(message.headers ?? [])) this.reporter.showData(line)
     }
     if (this.jsonOutput) {
-      // For speed, `encodeRecord` builds its JSON as text, and takes further fields in that form.
       const rttField = `,"rtt":${Math.round(rtt * NS_PER_MS)}`
       write(`${encodeRecord(message, time, rttField)}\n`)
     } else if (format) {

@@ -201,8 +201,7 @@ export async function resolveSlice(
     return {...streamAndSubjects, start: from, state}
   }
 
-  // If the user may not read the state, it is undefined. The end is then `pending`, which stands
-  // for the last message that is there when reading begins.
+  // If the user may not read the state, it is undefined, and the end is `pending`.
   const {state, end: streamEnd} = await currentEnd(api, stream, reporter)
   checkPositions(state)
   if (!to) return withStateUnlessEmpty({...streamAndSubjects, start: from, end: streamEnd}, state)

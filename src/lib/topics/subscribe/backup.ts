@@ -158,7 +158,7 @@ export class BackupSink implements MessageSink {
 
     if (!this.shouldAcknowledge) return
     const replies = [...this.ackSubjectsBySequence.values()]
-    // The other fields describe output on stdout. A backup has none, so this sends at once.
+    // The other fields are for stdout, whose reader is not watched for a backup. So nothing waits.
     acknowledger?.sendWhenRead({replies, written: undefined, outputEnd: 0, pending: 0})
   }
 

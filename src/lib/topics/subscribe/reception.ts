@@ -18,7 +18,7 @@ import {type LimitOptions, ReceptionLimits} from './reception-limits.ts'
 const DRAIN_MS = 400
 /** The oldest requests without a reply are forgotten beyond this number. */
 const MAX_OPEN_REQUESTS = 100_000
-/** If the connection is lost this soon after a pause of reading, the pause is the reason. */
+/** If the connection is lost this soon after a pause of reading, the pause counts as the cause. */
 const SLOW_CONSUMER_WINDOW_MS = 1000
 
 const NO_SUBSCRIPTION = -1
@@ -26,7 +26,7 @@ const NO_SUBSCRIPTION = -1
 export type ReceptionOptions = LimitOptions & {
   subjects: string[]
   queue?: string
-  /** For --match-replies: the subject of the replies to the received requests, `_INBOX.>`. */
+  /** For --match-replies: where replies to the received requests arrive, such as `_INBOX.>`. */
   replySubject?: string
 }
 

@@ -1,7 +1,8 @@
 // --command runs a program for each message of a consumer, and acknowledges by its exit code. A job
 // is a message that waits for the program, or has it running. Jobs run one at a time.
 // A worker can end early in two ways:
-// - It drains, after SIGTERM with --drain-timeout: it gets no more messages, and finishes all jobs.
+// - It drains, after SIGTERM with --drain-timeout: it asks for no more messages, and finishes all
+//   jobs, including those of messages that are on their way.
 // - It abandons the jobs, after an interrupt or a call of `stop`: it kills the program, and
 //   acknowledges no further message.
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -64,7 +65,7 @@ export class Worker implements MessageSink {
    */
   working: Promise<void> | undefined
 
-  /** Tells `Pull` or `Push` to get no more messages. `useConsumer` sets it for --drain-timeout. */
+  /** Tells `Pull` or `Push` to drain. `useConsumer` sets it for --drain-timeout. */
   drain: AbortSignal | undefined
   private readonly stopCalled = new AbortController()
   /** Aborted by `options.abandonSignal` or `stopCalled`. */

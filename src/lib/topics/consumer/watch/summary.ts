@@ -1,6 +1,6 @@
 // At its end, `consumer watch` sums up what it has seen, and names causes of repeated work. An
-// answer is a worker's ack, nak or term. A delivery without one is open. An open delivery is
-// overdue after its ack wait, and unanswered if even a slow worker should have answered by now.
+// answer is a worker's ack, nak or term. A delivery without one is open, and is overdue after its
+// ack wait. All overdue ones count as unanswered once even a slow worker should have answered one.
 import {plus} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'

@@ -143,7 +143,6 @@ export class ConsumerWatcher implements Recipient {
     owner: {domain: string; account: string},
   ): Promise<void> {
     const {api} = this
-    // The watched consumer is local, behind an API that our account imports, or in another domain.
     const isLocal = !api.isForeign && api.connection.info?.jetstream
     const domain = isLocal ? (getOwnDomain(api) ?? NO_DOMAIN) : readDomain(api.prefix)
     const isImported = api.isForeign && !domain

@@ -1,7 +1,7 @@
 // `subscribe --durable` finds or creates a durable consumer (`openDurable`), and receives its
 // messages (`readDurable`). An `Intake` counts the messages and passes them on to the output.
 // A reader that does not acknowledge may never reach the last message: the consumer is blocked at
-// its max ack pending, and repeats messages after its ack wait. Several functions allow for this.
+// its max ack pending, and repeats messages after its ack wait.
 import {UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -198,7 +198,7 @@ export async function readDurable(
   {count, untilEmpty, untilBlocked, oneByOne, drain, reporter}: DurableOptions,
 ): Promise<void> {
   const interrupt = intake.signal
-  // A slow reader of stdout can let the ack wait expire. The first repeated message then ends this.
+  // If the reader of stdout is slow, the ack wait can expire, and redeliveries arrive.
   intake.endsAtRedelivery = untilBlocked === true
   if (!isPush(info.config)) {
     const limits = {
@@ -212,7 +212,8 @@ export async function readDurable(
   }
 
   if (untilEmpty && !info.num_pending) return
-  // The last message ends this at once, because `endWhenEmpty` takes longer than a short ack wait.
+  // With `untilBlocked`, the last message ends this at once, because `endWhenEmpty` takes longer
+  // than a short ack wait.
   intake.endsAtLast = untilBlocked === true
   const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake, untilBlocked) : undefined
   try {
