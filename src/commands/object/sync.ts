@@ -66,7 +66,6 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
   /** One line per object. */
   async run() {
     const {args, flags} = await this.parse(ObjectSync)
-    // From here on, the command completes its work even if the reader of stdout exits.
     this.changes.continueIfStdoutCloses()
     const {down, 'dry-run': isDry} = flags
     const bucket = args.bucket

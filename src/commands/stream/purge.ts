@@ -149,7 +149,7 @@ export default class StreamPurge extends BulkCommand {
     {isShown}: {isShown: boolean},
   ): Promise<PurgePlan> {
     const {subject: filter, before, keep} = flags
-    // Without this check, the server refuses by itself, but only after the plan was shown.
+    // The server refuses too, but only after the question, and not in a dry run.
     if (isShown) checkDeletable([info.config], 'deny_purge')
     const streamEnd = {stream: info.config.name, last: info.state.last_seq}
     const seq = before

@@ -138,8 +138,8 @@ export class Changes {
   }
 
   /**
-   * For a command whose purpose is to delete or edit something. It does the same as the next
-   * method, but also asks if there is no loss. Without a terminal, --force is required.
+   * For a command whose purpose is to delete or edit something. Unlike `confirmLossIfAny`, it asks
+   * even if there is no loss. Without a terminal, --force is required.
    */
   confirmLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
     return this.confirmLossIfAny({...plan, asks: 'required'}, flags)

@@ -90,7 +90,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Flags that replace `impact` when they are given. */
   readonly impactOfFlags?: ImpactOfFlags
 
-  /** Set if bin/nats.js has started the command, and not oclif or another program. */
+  /** Undefined for a plugin, and if oclif or another program has started the command. */
   protected program?: RunningProgram
   protected globals: GlobalFlags = {}
   /** The flags and arguments as they were typed. */

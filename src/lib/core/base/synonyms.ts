@@ -1,6 +1,6 @@
 // Users type words that they know from other programs, or from our output. These tables turn such a
-// word into a hint that names our flag or command. If that command only reads, it is run instead.
-// The case, the separators and the plural of a flag need no entry: `simplifyName` removes them.
+// word into a hint that names our flag or command. A command that only reads is run instead, except
+// for `HINT_ONLY`. Case, separators and plurals need no entry: `simplifyName` removes them.
 
 /**
  * A key is what the hint suggests. Its value has the words that users type instead, separated by

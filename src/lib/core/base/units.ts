@@ -133,8 +133,8 @@ const UNIX_TIME = /^@(\d{1,10})(?:\.(\d{1,9}))?$/
 let checkLocalTime: ((text: string, time: Date) => void) | undefined
 
 /**
- * Sets a check that `toRfc3339` calls for each time without a zone. Each command sets its own,
- * which warns or throws if the runtime and the system disagree about the time zone.
+ * Sets a check that `toRfc3339` calls for each time without a zone. It warns or throws if the
+ * runtime and the system disagree about the time zone.
  */
 export function setLocalTimeCheck(check: typeof checkLocalTime): void {
   checkLocalTime = check

@@ -63,7 +63,7 @@ export class Connections {
   /** All connections, with whether their first attempts are still going on. */
   private readonly opened = new Map<Promise<NatsConnection>, {isPending: boolean}>()
   private ownSettings?: Promise<Settings>
-  /** What `connect` returns: the first connection that is used, whichever login it has. */
+  /** What `connect` returns. If one of the two below is chosen first, this is the same one. */
   private mainConnection?: Promise<NatsConnection>
   /** What `connectSystem` has chosen, with either login. It can be the main connection. */
   private systemConnection?: Promise<NatsConnection>

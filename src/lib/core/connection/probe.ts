@@ -134,7 +134,7 @@ function describeStage({
 
 /**
  * The credentials that were `sent`, and the user and account on the server. The last two are left
- * out if the server is older than 2.10, or does not permit the request.
+ * out with --minimal-requests, and if the server is older than 2.10 or does not permit the request.
  */
 async function describeUser(
   connection: NatsConnection,

@@ -50,7 +50,7 @@ export type SessionOptions = {
   failed?(attempt: FailedAttempt): void
 }
 
-/** An http:// address gets a hint after this time, because it stays silent until the timeout. */
+/** An http:// address gets a hint after this time, because an HTTP server waits for a request. */
 const HTTP_HINT_MS = 300
 /** An error from the server is the reason for a disconnect that follows within this time. */
 const REASON_MS = 1000

@@ -124,11 +124,7 @@ class UnconfirmedAssumption {
     return false
   }
 
-  /**
-   * Undefined if there was no data to judge by.
-   *
-   * @param noun what was observed: `stream`
-   */
+  /** Undefined if there was no data to judge by. */
   toDoubt(noun: string, onlyIfObserved: boolean): Doubt | undefined {
     const {assumption} = this
     const {path, at} = assumption

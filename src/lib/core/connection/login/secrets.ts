@@ -1,7 +1,7 @@
 // This file reads all passwords, tokens, credentials and TLS files. A "location" says where a
 // secret is: it is a path, or a URL such as env://NAME. The settings user, password and token
 // normally hold the secret itself. They are read as a location only if they are a "reference",
-// which cannot be mistaken for a password: such a URL, or a path like /dev/stdin.
+// which is unlikely to be a password: env://, file://, op://, data:, or a path like /dev/stdin.
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {MASK} from '#core/base/secrets.ts'

@@ -153,8 +153,8 @@ function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string
 }
 
 /**
- * Returns a function that says whether the response with a list was lost, or is only slow. Each
- * call requests the stream without its subjects, which is cheap. The response counts as lost if the
+ * Returns a function that says whether the response with a list was lost, or is only slow. To find
+ * out, it requests the stream without subjects, which is cheap. The response counts as lost if the
  * stream has a new leader, or answers again after a failed call. A quick restart of its server
  * shows neither, so an overdue response counts as lost too, unless a loss was already reported.
  */

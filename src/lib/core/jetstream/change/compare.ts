@@ -1,6 +1,6 @@
 // Compares the stream or consumer that a user wants with the existing one of that name, and
 // describes the differences. In a `Difference`, `old` is the existing value, and `new` the wanted
-// one. Differences that only come from defaults of the server do not count.
+// one. Most differences that only come from defaults of the server do not count.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, minInteger} from '#core/base/integers.ts'

@@ -51,7 +51,7 @@ export class BodyDecoder {
   decode(type: MessageType, body: Buffer, note?: (text: string) => void): unknown {
     const reader = new MessageReader(body, this.counter, this.notes)
     const values = reader.read(type, 1)
-    // Nearly any bytes can be read as unknown fields, so these alone mean that the type is wrong.
+    // Nearly any bytes can be read as unknown fields. A body with only those is of another type.
     if (body.length > 0 && !reader.hasKnownField) throw new Error('it has none of its fields')
 
     const result = this.convertMessage(type, values, 1)

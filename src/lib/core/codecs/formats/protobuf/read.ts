@@ -40,6 +40,7 @@ export function createDefault({kind}: FieldType): unknown {
   if (kind === 'string') return ''
   return kind === 'bool' ? false : 0
 }
+
 /**
  * Reads the bytes of one message. Unlike the library's decoder, it counts the values and notes all
  * that it drops.
