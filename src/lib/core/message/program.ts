@@ -46,7 +46,7 @@ export function splitCommand(
       if (word !== undefined) words.push(word)
       word = undefined
     } else if (piece === '"' || piece === "'") {
-      // PIECE matches a quote alone only if no second one follows.
+      // PIECE matches a quote alone only if no closing one follows.
       throw new UsageError(`${flag}: a quote is not closed in ${JSON.stringify(line)}`)
     } else {
       word = (word ?? '') + unquotePiece(match, keepsBackslashes)

@@ -74,7 +74,8 @@ function isWritable(path: string): boolean {
  * Replaces a file with its complete draft, usually by renaming the draft. The file keeps its mode,
  * and its owner and group if this user may set them. The content is copied instead in two cases:
  * - A rename cannot work, because the folder is not writable or the file is a mount point.
- * - The file is empty. The program that created it may hold it open, and would miss a rename.
+ * - The file is empty, and copying is safe. The program that created it may hold it open, and would
+ *   miss a rename.
  *
  * @throws CliError that names the file with the content if copying fails
  */

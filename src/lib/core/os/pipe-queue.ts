@@ -55,8 +55,8 @@ export class PipeQueue {
   }
 
   /**
-   * Undefined while few bytes wait. From MAX_WAITING_BYTES on, it is a promise that resolves when
-   * the pipe has taken all bytes that waited at that moment.
+   * Undefined until this getter finds MAX_WAITING_BYTES or more waiting. It is then a promise,
+   * until the pipe has taken all bytes that waited at that moment.
    */
   get busy(): Promise<void> | undefined {
     if (this.addedBytes - this.writtenBytes >= MAX_WAITING_BYTES) {

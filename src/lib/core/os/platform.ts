@@ -1,5 +1,5 @@
 // This file has the differences between Linux, macOS and Windows. Other systems are treated like
-// Linux. Functions take the system as a parameter, so that each variant can be tested anywhere.
+// Linux. Most functions take the system as a parameter, so each variant can be tested anywhere.
 // test/conventions/layers.test.ts checks that all other code uses this file, and
 // docs/contributing/development.md lists the differences.
 
@@ -178,7 +178,7 @@ export const findNullDevice = (path: string, platform = SYSTEM): string | undefi
 export const withoutDrive = (path: string, platform = SYSTEM): string =>
   platform === 'win32' ? path.replace(/^([a-z]:|\/\/[^/]+\/[^/]+)\/*/i, '') : path
 
-/** Whether a backslash escapes the next character in `nats shell`. On Windows it is part of paths. */
+/** Whether a backslash escapes the next character in `nats shell`. Windows has it in paths. */
 export const isEscapedByBackslash = (next: string, platform = SYSTEM): boolean =>
   platform !== 'win32' || next === '"' || next === "'"
 

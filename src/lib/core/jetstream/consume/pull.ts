@@ -93,7 +93,7 @@ export class Pull implements Listener {
   private sid = -1
 
   // `request` sets these three for each request.
-  /** Milliseconds without a frame after which it is lost. `endRequest` resets it to Infinity. */
+  /** Milliseconds without a frame after which the request is lost; Infinity while none is open. */
   private maxSilence = Infinity
   /** Whether only the speed of the link limits its bytes, so that the next one can have more. */
   private canRequestMoreBytes = false
@@ -443,8 +443,9 @@ export class Pull implements Listener {
 }
 
 /**
- * The user's timeout for the next message. During an outage of the connection or the leader, the
- * wait lasts at least `MIN_OUTAGE_WAIT_MS` from the start of the outage.
+ * The user's timeout for the next message. Once the consumer has responded, an outage of the
+ * connection or the leader extends the wait to at least `MIN_OUTAGE_WAIT_MS` after the outage
+ * began.
  */
 export class WaitLimit {
   private readonly timeout: number

@@ -88,8 +88,8 @@ export function estimatePublication(
 }
 
 /**
- * The new messages of one stream, with the subjects that they get there. Here `size` is an upper
- * bound, with the headers that servers add. `isCertain` is false if some may not arrive.
+ * The new messages of one stream, with the subjects that they get there. Here `size` is a high
+ * estimate, with the headers that servers add. `isCertain` is false if some may not arrive.
  */
 type Arrival = {added: Publication[]; isCertain: boolean}
 /** Messages with the bytes that count for max_bytes. */

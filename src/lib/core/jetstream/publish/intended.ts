@@ -112,15 +112,15 @@ export class IntendedStream {
     return undefined
   }
 
-  /** Warns of a response from another domain, once the intended one has stored any message. */
+  /** Warns of an acknowledgement from another domain, once the intended one has sent any. */
   warnIfCopy(outcome: PublishOutcome): void {
     if (this.hasIntendedAcknowledged && outcome.kind === 'stored') this.warnOfCopy(outcome.ack)
   }
 
   /**
    * The response that counts without a wait or a survey: the acknowledgement of the intended
-   * domain, or else an error that counts wherever it comes from. The former also causes warnings of
-   * the acknowledgements of other domains.
+   * domain, or else an error or empty response that counts wherever it comes from. The former also
+   * causes warnings of the acknowledgements of other domains.
    */
   private findDecisiveResponse(responses: PublishOutcome[]): PublishOutcome | undefined {
     const acknowledgement = responses.find(

@@ -273,7 +273,7 @@ export class Attempt implements OrderedReader {
     this.resolveOutcome(outcome)
   }
 
-  /** The only place that advances the position of the session. */
+  /** No other method of an attempt advances the position of the session. */
   message(frame: Frame, delivery: Delivery): void {
     const {session, slice, plan} = this
     const {sequence, pending} = delivery
@@ -410,7 +410,7 @@ export class Attempt implements OrderedReader {
     const {api, session, plan, consumer} = this
     if (!this.hasOpened) return
 
-    // A cluster restores the consumers of a server that restarts, also if their stream is now empty.
+    // A cluster restores the consumers of a restarted server, also if their stream is now empty.
     const {isClustered, replicas} = session.state ?? {}
     const consumerMayOutliveMessages = isClustered && replicas === 1
     if (consumerMayOutliveMessages && session.isCheckDue) {

@@ -119,7 +119,7 @@ class Cursor {
     const maxBytes = limitFraction * Math.min(MAX_REQUESTED_BYTES, maxBytesForLink)
     const {sectionCount, sectionLength} = this.planBatch(limitFraction, maxBytes)
 
-    // This value only stays if a request below fails or finds nothing: the next batch is small.
+    // If a request fails or the whole batch is empty, this value stays, so the next batch is small.
     this.wantedSections = 1
 
     const usage = {requests: 0, bytes: 0, maxBytes}

@@ -34,8 +34,7 @@ export async function startOfLast(
     return searchWithGets(new Getter({api, stream, state}), subjects, wanted, state)
   }
 
-  // There is a getter if a consumer could delete messages. No warnings are needed here, because
-  // reading the messages afterwards prints the same ones.
+  // No warnings are needed here, because reading the messages afterwards prints the same ones.
   const getter = await chooseGetter({api, stream, state}, state.retention, SILENT)
   if (getter) return searchWithGets(getter, subjects, wanted, state)
   try {

@@ -53,8 +53,8 @@ export class ReadSession {
   isSatisfied = false
   /**
    * False only during the first requests, whose errors probably mean a wrong name or setup. Once it
-   * is true, errors are retried, and each new consumer needs a check of the stream. Readers set it
-   * when they have found their start or begun to read, and `waitToRetry` at the first outage.
+   * is true, errors that are not final are retried, and each new consumer needs a check of the
+   * stream. It becomes true when the start is found, reading begins, or an outage does.
    */
   hasBegun: boolean
   /** Temporary consumers that may still exist. */

@@ -123,8 +123,8 @@ async function requestConsumer(
     ...(singleFilter ? {filter_subject: singleFilter} : {}),
     ...(subjects.length > 0 && !singleFilter ? {filter_subjects: subjects} : {}),
     ...(headersOnly ? {headers_only: true} : {}),
-    // Another account or domain (`isForeign`) gets no flow control: when the Go client shares a
-    // bucket, it creates no import for the replies to flow control.
+    // There is no flow control if the stream may be in another account or domain: when the Go
+    // client shares a bucket, it creates no import for the replies to flow control.
     ...(deliver
       ? {
           deliver_subject: deliver,

@@ -1,6 +1,5 @@
 // What servers refuse in the configuration of a consumer. Each rule has the error code and the
 // description of the refusal, and a test whose result is truthy if the configuration is refused.
-// `exceeds(value, limit)` is false if the limit is missing, 0 or -1.
 
 import {covers, hasWildcard, overlap} from '#core/message/subject.ts'
 import {type ConsumerConfig, isPush, listFilters} from '../../api/consumers.ts'

@@ -1,8 +1,9 @@
 // A pull request (ADR-37) asks a consumer for a batch of messages. `planRequest` works out its
 // body. `PullRequests` sends the bodies, and counts the messages that may still arrive.
 //
-// A request asks for no more bytes than the connection can carry in time. That number is called the
-// window. A request that cannot be limited in bytes asks for about as many messages as fit into it.
+// The window is the most bytes that a request should ask for: what the connection can carry in
+// time, or more if a message did not fit. A request that cannot be limited in bytes asks for about
+// as many messages as fit into the window.
 
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
