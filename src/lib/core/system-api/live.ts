@@ -431,14 +431,14 @@ class Broadcast {
     const {expect = Infinity, select = {}} = this.question
     const {serverCount, faults} = this
     if (!this.pages.hasAnyPage) throw this.createNoResponseError(select)
-    if (this.pages.completeCount >= expect) return {faults, serverCount: serverCount}
+    if (this.pages.completeCount >= expect) return {faults, serverCount}
 
     const unfinished = this.listUnfinishedFaults(select)
     const selectsAll = !Object.values(select).some(Boolean)
     const unknown = selectsAll
       ? this.listUnknownFaults()
       : this.listFaultsUpToExpected(unfinished.length)
-    return {faults: [...faults, ...unfinished, ...unknown], serverCount: serverCount}
+    return {faults: [...faults, ...unfinished, ...unknown], serverCount}
   }
 
   /** A fault for each server that is counted or expected, but has sent nothing at all. */
