@@ -9,7 +9,7 @@ import type {Integer} from '#core/base/integers.ts'
 export type Seconds = Integer
 
 export type Claims<T = unknown> = {
-  /** The ID of the JWT. `iat` is its time of issue; it is valid from `nbf` until `exp`. */
+  // The ID of the JWT. `iat` is its time of issue; it is valid from `nbf` until `exp`.
   jti?: string
   iat?: Seconds
   exp?: Seconds
@@ -21,7 +21,7 @@ export type Claims<T = unknown> = {
   /** Public key of the operator, account or user. */
   sub: string
   name?: string
-  /** `issuer_account` is the account whose signing key is in `iss`. */
+  // `issuer_account` is the account whose signing key is in `iss`.
   nats: T & {type: Type; version?: number; tags?: string[]; issuer_account?: string}
 }
 
