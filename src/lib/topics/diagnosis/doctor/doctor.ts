@@ -340,7 +340,7 @@ export type OtherContexts = {
   server?: string
 }
 
-/** Matches each command of a line like `nats a && nats b -- c`, up to `--` or a comment. */
+/** Matches each of the commands that `&&` joins in a line, up to `--` or a comment. */
 const EACH_COMMAND = /(^| && )nats .*?(?= -- | && | # |$)/g
 const SERVER_COMMAND = /^( && )?nats\sserver\s/
 
