@@ -7,8 +7,8 @@ import {type Command, type Flag, withoutHidden} from './declarations.ts'
 import {groupFlags} from './flag-groups.ts'
 
 /**
- * Output of `nats help --json`, the source of the man pages and docs/commands/. docs/reference/output.md
- * describes it.
+ * Output of `nats help --json`, the source of the man pages and docs/commands/. Scripts read it
+ * too, so its fields must keep working (docs/reference/output.md).
  */
 export type Program = {
   format: 'nats-help/1'
@@ -62,6 +62,7 @@ export type CommandHelp = {
 /**
  * One form of the JSON output, which scripts/docs/shapes.mjs derives from the types of a command.
  * With `lines`, the command prints a value of this shape on each line, instead of a single one.
+ * In `shape`, the key `*` stands for any key, such as the name of a header.
  */
 export type Output = {lines?: true; shape: unknown}
 

@@ -6,6 +6,10 @@
 // 3. Expired: `expired` resolves, and the command ends, whatever it still waits for.
 // With --drain-timeout, SIGTERM first begins draining: the command only finishes the work that it
 // has. The three phases follow when that time is up, or at another signal.
+//
+// The phases take less than a second, unless the command raises `grace` to finish its current step.
+// Output that a slow reader has not taken by then is lost, and the exit code is 128 + the signal's
+// number. The last line can then be truncated, except for short lines on Linux (pipe-queue.ts).
 
 import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'

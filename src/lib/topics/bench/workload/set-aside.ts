@@ -43,7 +43,12 @@ export class SetAsideRequests {
     this.answers = {count, lastAt: now, longestPauseMs}
   }
 
-  /** @param lastCountedAt when this client last counted an answer or an error */
+  /**
+   * Whether a run should stop waiting for its open requests, which then count as errors. It waits
+   * until the service has answered no client for `minAgeMs`, and for twice its longest pause.
+   *
+   * @param lastCountedAt when this client last counted an answer or an error
+   */
   isServiceSilentTooLong(lastCountedAt: number): boolean {
     const {lastAt, longestPauseMs} = this.answers
     // The limit keeps the engine from ending the run as idle first.

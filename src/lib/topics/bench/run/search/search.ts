@@ -12,6 +12,10 @@
 // passes if a long step fails at 1 message per second, or if an assertion fails without a backlog
 // at rates that differ by a factor of ten. If steps contradict each other, the result is unsteady.
 //
+// Some links and disks allow short bursts above their sustained rate, which can hide an overload:
+// an allowance of one second's traffic can raise the answer by 10%. Below about 100 messages per
+// second, a step has few samples. Longer steps help in both cases.
+//
 // The phase is not stored: each step is chosen from the history of the earlier ones. This file
 // knows nothing about benchmarks, so test/support/random/queues.ts can simulate systems for it.
 
