@@ -149,6 +149,35 @@ test('a follower that reconnects to a server that is cut off does not start agai
   expect(stderr).not.toContain('starts again')
 })
 
+test('the old TTLs of a stream are counted up to the end that its leader reports', async () => {
+  const servers = await startDivisibleCluster(3)
+  const [majority, minority] = [servers[0]!, servers[2]!]
+  const client = await connectTo(majority.url)
+  await client.createStream('ORDERS', {num_replicas: 3, allow_msg_ttl: true})
+  await majority.nats.json('stream add COPY --source ORDERS --replicas 3 --defaults')
+  const countCopies = async ({httpUrl}: {httpUrl?: string}) => {
+    type Jsz = {account_details: {stream_detail?: {name: string; state: {messages: number}}[]}[]}
+    const jsz = (await (await fetch(`${httpUrl}/jsz?streams=1`)).json()) as Jsz
+    const streams = jsz.account_details.flatMap(({stream_detail = []}) => stream_detail)
+    return streams.find(({name}) => name === 'COPY')?.state.messages
+  }
+  await client.storeDuringFailover('orders.new', 1)
+  await until(async () => (await countCopies(minority)) === 1)
+
+  const heal = servers.cutOff([minority])
+  await waitUntilLeaderless(await connectTo(minority.url), 'COPY')
+  await client.leaderOf('ORDERS')
+  await majority.nats.json('pub orders.new late --jetstream -H Nats-TTL:1h')
+  await until(async () => (await countCopies(majority)) === 2)
+
+  const editing = minority.nats.start('stream edit COPY --allow-msg-ttl --dry-run')
+  await editing.waitFor('stderr', WAITING)
+  heal()
+  const {stdout, stderr, code} = await editing.done
+  expect(stdout + stderr).toContain('Nats-TTL header already')
+  expect(code).toBe(10)
+})
+
 test('lint reports an object store without a leader, and does not wait to read it', async () => {
   const servers = await startDivisibleCluster(3)
   await servers[0]!.nats.json('object add FILES --replicas 2')

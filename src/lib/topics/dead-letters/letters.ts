@@ -7,6 +7,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {tryJson} from '#core/base/json.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {isName} from '#core/jetstream/api/name.ts'
+import {waitForLeader} from '#core/jetstream/api/stream-state.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {deadLetterStreams, readStore} from '#core/jetstream/health/dead-letter-streams.ts'
 import {
@@ -83,7 +84,8 @@ export async function readLetters(
   reporter: Reporter,
 ): Promise<Letter[]> {
   const letters: Letter[] = []
-  for (const {config, state} of stores) {
+  for (const store of stores) {
+    const {config, state} = await waitForLeader(api, store)
     if (state.messages === 0) continue
 
     let ignored = 0

@@ -9,6 +9,7 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'
+import {waitForLeader} from '../api/stream-state.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 import {readSlice} from '../read/reader.ts'
 import {listSubjectsIfCheap} from '../read/subjects.ts'
@@ -315,10 +316,11 @@ async function countBySubject(api: JetStreamApi, stream: StreamInfo, patterns: s
 /** How many of the oldest messages of a stream are needed to free some bytes, at most. */
 async function countOldestToFree(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
+  info: StreamInfo,
   bytes: number,
 ): Promise<number> {
   if (bytes === 0) return 0
+  const {config, state} = await waitForLeader(api, info)
   if (bytes >= state.bytes) return Number(state.messages)
 
   // A subject has at least one character.
