@@ -12,7 +12,7 @@ import {installedServer} from '#support/servers/versions.ts'
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
 const EXAMPLES = readExamples(README)
 const SETUP = EXAMPLES.slice(0, 3).flatMap(({commands}) => commands)
-const [START, FIRST_USE, SAVE_CONTEXT] = EXAMPLES.slice(3)
+const [START, SUBSCRIBE, PUBLISH, STORE, SAVE_CONTEXT] = EXAMPLES.slice(3)
 const SHOP = join(ROOT, 'scripts', 'demo', 'shop')
 
 /** Runs the demo until an order has failed, on one server. Then somebody edits the files. */
@@ -36,13 +36,22 @@ test('the README shows how to try, install and test the program', () => {
 
 test('the first commands in the README work', async () => {
   const cwd = temporaryFolder()
-  writeFileSync(join(cwd, 'typed'), ['set -e', ...FIRST_USE!.commands].join('\n'))
+  const typed = [
+    'set -e',
+    'touch status',
+    `{ ${SUBSCRIBE!.commands[0]} } 2>status`,
+    'until grep -q Subscribing status; do sleep 0.05; done',
+    ...PUBLISH!.commands,
+    'wait $!',
+    ...STORE!.commands,
+  ]
+  writeFileSync(join(cwd, 'typed'), typed.join('\n'))
   const lines = [`${START!.commands[0]} typed`, ...SAVE_CONTEXT!.commands, 'nats context explain']
 
   const env = {NATS_SERVER_BIN: installedServer('newest')}
   const {stdout, stderr, code} = await nats.shell(lines.join(' && '), {cwd, home: cwd, env})
   expect(code, stderr).toBe(0)
-  expect(findMissingLines(FIRST_USE!.shown, stdout + stderr)).toEqual([])
+  expect(findMissingLines([...PUBLISH!.shown, ...STORE!.shown], stdout + stderr)).toEqual([])
   expect(stdout).toMatch(/nats\.example\.net.*context/)
 })
 
