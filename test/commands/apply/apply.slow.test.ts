@@ -426,8 +426,9 @@ describe('apply', () => {
     await fails('apply -f a.yaml --context prod', 2, '[prod] Apply 1 change?', env)
   })
 
-  test('the workflows in docs/guides/apply.md show, apply and detect changes', async () => {
-    const text = readFileSync(join(ROOT, 'docs', 'guides', 'apply.md'), 'utf8')
+  test('the workflows in the manual show, apply and detect changes', async () => {
+    const pages = ['guides/apply.md', 'contributing/install-from-release.md']
+    const text = pages.map((page) => readFileSync(join(ROOT, 'docs', page), 'utf8')).join('\n')
     const blocks = [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => parse(block!))
     const github = blocks.find(({jobs}) => jobs)
     const gitlab = blocks.find(({drift}) => drift)
