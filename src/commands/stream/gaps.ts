@@ -4,6 +4,7 @@ import {examples, Flags, force} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {allStreamsFlag, streamArg} from '#core/jetstream/api/pick.ts'
 import {canListDeleted, mayCrossLeaf} from '#core/jetstream/api/response-size.ts'
+import {infoWithDeleted} from '#core/jetstream/api/stream-details.ts'
 import {toStreamSummary, waitForLeader} from '#core/jetstream/api/stream-state.ts'
 import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
@@ -98,17 +99,13 @@ export default class StreamGaps extends NatsCommand {
   }
 }
 
-async function listGaps(api: JetStreamApi, {config, state}: StreamInfo): Promise<Gap[]> {
+async function listGaps(api: JetStreamApi, info: StreamInfo): Promise<Gap[]> {
   // Server 2.10 lists the sequence 0 for a stream that never had a message.
-  if (!state.num_deleted) return []
+  if (!info.state.num_deleted) return []
 
-  const subject = `STREAM.INFO.${config.name}`
-  const {state: now} = await api.request<{state?: {deleted?: Integer[] | null}}>(subject, {
-    deleted_details: true,
-  })
-
+  const {state} = await infoWithDeleted(api, info)
   const gaps: Gap[] = []
-  for (const sequence of [...(now?.deleted ?? [])].sort(compareValues)) {
+  for (const sequence of [...(state.deleted ?? [])].sort(compareValues)) {
     const last = gaps.at(-1)
     if (last && plus(last[1], 1) === sequence) last[1] = sequence
     else gaps.push([sequence, sequence])

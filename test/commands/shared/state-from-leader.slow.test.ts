@@ -1,4 +1,6 @@
 import {expect, test} from 'vitest'
+import {splitOperations} from '#support/proxies/operations.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
 import {startRecordingProxy} from '#support/proxies/record.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startCluster, startLeafNode, startServer, type TestServer} from '#support/servers/server.ts'
@@ -34,3 +36,42 @@ for (const version of ['newest', '2.10', '2.9'] as const) {
     },
   )
 }
+
+/**
+ * Changes the first response with details into that of a replica without a leader. It has no
+ * details, and has missed the deletion of a message.
+ */
+function startStaleDetailsProxy(server: TestServer) {
+  const details = /"(subjects":\{|deleted":\[)/
+  let isDone = false
+  return startProxy(server, (client, upstream) => {
+    client.pipe(upstream)
+    splitOperations(upstream, (_, bytes) => {
+      const text = bytes.toString()
+      if (isDone || !details.test(text)) return void client.write(bytes)
+      isDone = true
+      // The length must stay the same, so fields get unknown names.
+      const hide = (field: string) => field.replace(/\w/g, 'x')
+      const withoutDetails = text.replace(details, hide).replace(/"(leader|total)"/g, hide)
+      client.write(withoutDetails.replace('"messages":4', '"messages":5'))
+    })
+  })
+}
+
+test.each([
+  ['stream subjects ORDERS --json', {'orders.new': 4}],
+  ['stream gaps ORDERS --json', [[4, 4]]],
+  // This server needs the deleted sequences for --keep.
+  ['stream purge ORDERS --keep 2 --force --json', {state: {messages: 2}}],
+])('%s does not take its details from a replica without a leader', async (line, expected) => {
+  const [server] = await startCluster(3, {version: '2.10'})
+  const client = await connectTo(server!.url)
+  await client.createStream('ORDERS', {num_replicas: 3, storage: 'memory'})
+  await client.storeDuringFailover('orders.new', 5)
+  await client.api('STREAM.MSG.DELETE.ORDERS', {seq: 4})
+
+  const proxy = await startStaleDetailsProxy(server!)
+  const {stdout, code} = await server!.nats.on(() => proxy.url)(line)
+  expect(code).toBe(0)
+  expect(JSON.parse(stdout)).toMatchObject(expected)
+})

@@ -105,11 +105,15 @@ export function waitForLeader(api: JetStreamApi, given: StreamInfo): Promise<Str
   )
 }
 
-/** Repeats a read of a stream for up to a minute, while a leader or the connection is missing. */
+/**
+ * Repeats a read of a stream for up to a minute, by default while a leader or the connection is
+ * missing.
+ */
 export async function retryInOutage<T>(
   api: JetStreamApi,
   stream: string,
   read: (isRetry: boolean) => Promise<T>,
+  isRetried: (error: unknown) => boolean = isOutage,
 ): Promise<T> {
   const outage = new Outage({source: `stream ${stream}`, isLimited: true, reporter: api.reporter})
   for (;;) {
@@ -117,7 +121,7 @@ export async function retryInOutage<T>(
     try {
       return await read(isRetry)
     } catch (error) {
-      if (!isOutage(error) || api.connection.isClosed()) throw error
+      if (!isRetried(error) || api.connection.isClosed()) throw error
       outage.report(error)
       await delay(RETRY_MS)
     }

@@ -15,6 +15,7 @@ import {checkName} from './name.ts'
 import {collectPages} from './pages.ts'
 import {REPEAT_MS} from './repeat.ts'
 import {fitsResponse, getResponseLimit, mayCrossLeaf, requestLarge} from './response-size.ts'
+import {requestDetails} from './stream-details.ts'
 import {toStreamSummary} from './stream-state.ts'
 import {readStreamInfo, type StreamInfo} from './streams.ts'
 
@@ -126,7 +127,7 @@ function requestPageOfUnknownSize(
   const subject = `STREAM.INFO.${info.config.name}`
   const payload = {offset, subjects_filter: filter}
   return mayCrossLeaf(api, toStreamSummary(info))
-    ? requestLarge(api, subject, payload, 'select fewer subjects')
+    ? requestDetails(api, info, () => requestLarge(api, subject, payload, 'select fewer subjects'))
     : requestPage(api, info, filter, offset)
 }
 
@@ -149,7 +150,9 @@ function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string
   const subject = `STREAM.INFO.${name}`
   const knownInfo = typeof stream === 'string' ? undefined : stream
   const canRepeat = hasWildcard(filter) ? createLostResponseCheck(api, subject, knownInfo) : true
-  return api.request(subject, {offset, subjects_filter: filter}, api.timeout, canRepeat)
+  const request = () =>
+    api.request(subject, {offset, subjects_filter: filter}, api.timeout, canRepeat)
+  return knownInfo ? requestDetails(api, knownInfo, request) : request()
 }
 
 /**

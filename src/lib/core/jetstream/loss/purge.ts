@@ -12,8 +12,9 @@ import type {JetStreamApi} from '../api/api.ts'
 import type {PurgeSelection} from '../api/destructive/requests.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import {canListDeleted} from '../api/response-size.ts'
+import {infoWithDeleted} from '../api/stream-details.ts'
 import {isLeaderless, stateFromLeader} from '../api/stream-state.ts'
-import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
+import type {StreamInfo} from '../api/streams.ts'
 import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
@@ -86,9 +87,7 @@ async function findStartByGaps(
 ): Promise<Integer | undefined> {
   if (seq && seq <= known.state.first_seq) return known.state.first_seq
   if (!canListDeleted(api, countDeletedSequences(known), known.state.last_seq)) return undefined
-  const info = readStreamInfo(
-    await api.request(`STREAM.INFO.${known.config.name}`, {deleted_details: true}),
-  )
+  const info = await infoWithDeleted(api, known)
   const deleted = (info.state.deleted ?? []).toSorted(compareValues)
   // Server 2.9, which reports no time, never lists the last sequence of a memory stream.
   const omitsLast = !info.ts && info.config.storage === 'memory'

@@ -7,8 +7,9 @@ import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {isTemporary} from '../api/api-error.ts'
 import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
+import {infoWithDeleted} from '../api/stream-details.ts'
 import {type StreamSummary, stateFromLeader, toStreamSummary} from '../api/stream-state.ts'
-import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
+import type {StreamInfo} from '../api/streams.ts'
 import {getDirect, toStoredMessage} from './direct-message.ts'
 import {type MessageQuery, requestMessage} from './stored-message.ts'
 
@@ -164,6 +165,6 @@ export async function hasMessage(
     canListDeleted(api, info.state.num_deleted ?? 0, summary.lastSequence)
   if (!usesState) return (await getMessage(api, name, {seq}, summary)) !== undefined
 
-  const {state} = readStreamInfo(await api.request(`STREAM.INFO.${name}`, {deleted_details: true}))
+  const {state} = await infoWithDeleted(api, info)
   return seq >= state.first_seq && seq <= state.last_seq && !state.deleted?.includes(seq)
 }
