@@ -8,7 +8,7 @@ import {startDivisibleCluster} from '#support/servers/partition.ts'
 import type {ServerVersion} from '#support/servers/versions.ts'
 
 const WAITING = /Cannot read stream \w+ for \d+s: the stream has no leader; still trying/
-const STREAMS = ['ORDERS', 'KV_CONFIG', 'OBJ_FILES']
+const STREAMS = ['ORDERS', 'GAPS', 'KV_CONFIG', 'OBJ_FILES']
 
 /** `Client.api` would wait for a leader. */
 async function waitUntilLeaderless({nc}: Client, stream: string): Promise<void> {
@@ -27,6 +27,7 @@ async function leaveBehind(version: ServerVersion) {
   const [majority, minority] = [servers[0]!, servers[2]!]
   const client = await connectTo(majority.url)
   await client.createStream('ORDERS', {num_replicas: 3})
+  await client.createStream('GAPS', {num_replicas: 3})
   await majority.nats.json('kv add CONFIG --replicas 3 --history 5')
   await majority.nats.json('object add FILES --replicas 3')
   const alone = await connectTo(minority.url)
@@ -45,7 +46,9 @@ async function leaveBehind(version: ServerVersion) {
   const folder = temporaryFolder('site-')
   writeFileSync(join(folder, 'index.html'), 'hello')
   await client.storeDuringFailover('orders.new', 3)
-  await client.api('STREAM.MSG.DELETE.ORDERS', {seq: 2})
+  // Not in ORDERS: a replica that is catching up delivers a message before it applies its deletion.
+  await client.storeDuringFailover('gaps.new', 3)
+  await client.api('STREAM.MSG.DELETE.GAPS', {seq: 2})
   await majority.nats.json('kv put CONFIG theme dark')
   expect(await majority.nats(['object', 'sync', folder, 'FILES'])).toMatchObject({code: 0})
   return {nats: minority.nats, heal, folder}
@@ -56,12 +59,12 @@ test.each(['newest', '2.10', '2.9'] as const)(
   async (version) => {
     const {nats, heal, folder} = await leaveBehind(version)
     const expected = {
-      'stream cat ORDERS --raw': /^0\n2\n$/,
+      'stream cat ORDERS --raw': /^0\n1\n2\n$/,
       'stream cat ORDERS --last 1 --raw': /^2\n$/,
       'stream grep ORDERS 2 --raw': /^2\n$/,
       'stream subjects ORDERS': /orders\.new/,
-      'stream gaps ORDERS': /1 gap found/,
-      'sub --stream ORDERS --all --terminate-at-end --raw': /^0\n2\n$/,
+      'stream gaps GAPS': /1 gap found/,
+      'sub --stream ORDERS --all --terminate-at-end --raw': /^0\n1\n2\n$/,
       'kv ls CONFIG': /^theme\n$/,
       'kv history CONFIG theme': /dark/,
       'kv export CONFIG': /"theme"/,
