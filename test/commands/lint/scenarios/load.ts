@@ -22,12 +22,19 @@ export const startPublisher = ({nc}: Client, subject: string, rate: number) =>
 /** Acknowledges up to this many messages per second. Returns a function that stops it. */
 export function startWorker({nc}: Client, stream: string, consumer: string, rate: number) {
   const reply = createInbox()
-  nc.subscribe(reply, {callback: (_, message) => void (message.reply && message.respond())})
+  const subscription = nc.subscribe(reply, {
+    callback: (_, message) => void (message.reply && message.respond()),
+  })
 
   const request = JSON.stringify({batch: (rate * TICK_MS) / 1000, expires: TICK_MS * 1e6})
-  return repeat(() =>
+  const stopPulling = repeat(() =>
     nc.publish(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${consumer}`, request, {reply}),
   )
+  return async () => {
+    stopPulling()
+    // Otherwise, its last pull request would take the next message.
+    await subscription.drain()
+  }
 }
 
 /** Creates a consumer, and waits until the server of the client can reach it. */
@@ -67,5 +74,5 @@ export async function failMessage(client: Client, stream: string, consumer: stri
   // Some servers give up on a message only when a client asks for the next one.
   const stop = startWorker(client, stream, consumer, 10)
   await until(async () => (await api(`CONSUMER.INFO.${stream}.${consumer}`)).num_ack_pending === 0)
-  stop()
+  await stop()
 }
