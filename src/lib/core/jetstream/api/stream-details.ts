@@ -9,14 +9,16 @@ import {
   isLeaderlessState,
   NoLeaderError,
   retryInOutage,
-  stateFromLeader,
   toStreamSummary,
+  waitForState,
 } from './stream-state.ts'
 import {readStreamInfo, type StreamInfo} from './streams.ts'
 
 /**
- * Repeats a STREAM.INFO request for up to a minute, until a leader responds. If `known` is from a
- * replica without a leader, the caller has accepted that, and any response counts.
+ * Sends a STREAM.INFO request. If a replica without a leader responds, this waits for a leader and
+ * sends it again. If `known` is from such a replica too, any response counts.
+ *
+ * @throws as `request`; as waitForLeader
  */
 export function requestDetails(
   api: JetStreamApi,
@@ -28,7 +30,7 @@ export function requestDetails(
   const {name} = known.config
   const attempt = async (isRetry: boolean) => {
     // Details are expensive for the server, so wait for the leader without them.
-    if (isRetry) await stateFromLeader(api, name)
+    if (isRetry) await waitForState(api, name)
     const answer = await request()
     if (isLeaderlessState(toStreamSummary(answer))) throw new NoLeaderError()
     return answer
