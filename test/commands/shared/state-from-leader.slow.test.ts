@@ -37,41 +37,54 @@ for (const version of ['newest', '2.10', '2.9'] as const) {
   )
 }
 
+const DETAILS = /"(subjects":\{|deleted":\[)/
+
 /**
- * Changes the first response with details into that of a replica without a leader. It has no
- * details, and has missed the deletion of a message.
+ * Changes the first response that matches into that of a replica without a leader. It has no
+ * details, and has missed the deletion of one of 5 messages.
  */
-function startStaleDetailsProxy(server: TestServer) {
-  const details = /"(subjects":\{|deleted":\[)/
+async function throughStaleReplica(server: TestServer, response: RegExp) {
   let isDone = false
-  return startProxy(server, (client, upstream) => {
+  const proxy = await startProxy(server, (client, upstream) => {
     client.pipe(upstream)
     splitOperations(upstream, (_, bytes) => {
       const text = bytes.toString()
-      if (isDone || !details.test(text)) return void client.write(bytes)
+      if (isDone || !response.test(text)) return void client.write(bytes)
       isDone = true
       // The length must stay the same, so fields get unknown names.
       const hide = (field: string) => field.replace(/\w/g, 'x')
-      const withoutDetails = text.replace(details, hide).replace(/"(leader|total)"/g, hide)
+      const withoutDetails = text.replace(DETAILS, hide).replace(/"(leader|total)"/g, hide)
       client.write(withoutDetails.replace('"messages":4', '"messages":5'))
     })
   })
+  return server.nats.on(() => proxy.url)
 }
 
 test.each([
-  ['stream subjects ORDERS --json', {'orders.new': 4}],
-  ['stream gaps ORDERS --json', [[4, 4]]],
+  ['stream subjects ORDERS', 'details', {'orders.new': 4}],
+  ['stream gaps ORDERS', 'details', [[4, 4]]],
   // This server needs the deleted sequences for --keep.
-  ['stream purge ORDERS --keep 2 --force --json', {state: {messages: 2}}],
-])('%s does not take its details from a replica without a leader', async (line, expected) => {
+  ['stream purge ORDERS --keep 2 --force', 'details', {state: {messages: 2}}],
+  ['stream purge ORDERS --keep 2 --force', 'state', {state: {messages: 2}}],
+])('%s does not take the %s from a replica without a leader', async (line, part, expected) => {
   const [server] = await startCluster(3, {version: '2.10'})
   const client = await connectTo(server!.url)
   await client.createStream('ORDERS', {num_replicas: 3, storage: 'memory'})
   await client.storeDuringFailover('orders.new', 5)
   await client.api('STREAM.MSG.DELETE.ORDERS', {seq: 4})
 
-  const proxy = await startStaleDetailsProxy(server!)
-  const {stdout, code} = await server!.nats.on(() => proxy.url)(line)
+  const nats = await throughStaleReplica(server!, part === 'details' ? DETAILS : /"state":/)
+  const {stdout, code} = await nats(`${line} --json`)
   expect(code).toBe(0)
   expect(JSON.parse(stdout)).toMatchObject(expected)
+})
+
+test('kv purge does not take a key for missing if a replica without a leader lacks it', async () => {
+  const [server] = await startCluster(3)
+  await server!.nats.json('kv add CONFIG --replicas 3')
+  await server!.nats.json('kv put CONFIG theme dark')
+
+  const nats = await throughStaleReplica(server!, DETAILS)
+  const {stderr} = await nats.fails('kv purge CONFIG theme', 2, 'CONFIG > theme')
+  expect(stderr).not.toContain('not found')
 })

@@ -2,6 +2,7 @@ import {NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {formatOrigin} from '#core/jetstream/api/domains.ts'
+import {isLeaderless} from '#core/jetstream/api/stream-state.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, toBucketName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {countMessagesOfFilter, infoWithSubject} from '#core/jetstream/read/prepare-get.ts'
@@ -9,7 +10,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {isStderrDiscarded} from '#core/output/terminal.ts'
 import {createNoKeyError, getValue} from './read.ts'
 
-/** `revisions` is undefined if the user may not read the state of the bucket. */
+/** `revisions` is undefined if the bucket has no leader, or the user may not read its state. */
 type CountedKey = {bucket: Bucket; revisions?: Integer}
 
 /** `revisions` is also undefined for a mirror. */
@@ -74,5 +75,6 @@ async function countRevisions(api: JetStreamApi, name: string, key: string): Pro
   const counted = hasAssumedSubject
     ? info
     : await infoWithSubject(api, bucket.stream, bucket.subject(key))
-  return {bucket, revisions: countMessagesOfFilter(counted)}
+  // A replica without a leader may lack the key.
+  return isLeaderless(counted) ? {bucket} : {bucket, revisions: countMessagesOfFilter(counted)}
 }

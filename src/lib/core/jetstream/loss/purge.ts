@@ -13,7 +13,7 @@ import type {PurgeSelection} from '../api/destructive/requests.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import {canListDeleted} from '../api/response-size.ts'
 import {infoWithDeleted} from '../api/stream-details.ts'
-import {isLeaderless, stateFromLeader} from '../api/stream-state.ts'
+import {isLeaderless, stateFromLeader, waitForLeader} from '../api/stream-state.ts'
 import type {StreamInfo} from '../api/streams.ts'
 import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
@@ -27,7 +27,7 @@ const countDeletedSequences = ({state}: StreamInfo): Integer =>
 /**
  * Changes a selection that an older server would misread in a stream with deleted messages.
  *
- * @throws CliError (4) if that needs messages that the user may not read
+ * @throws CliError (4) if that needs messages that the user may not read; as waitForLeader
  */
 export async function correctSelection(
   api: JetStreamApi,
@@ -35,6 +35,7 @@ export async function correctSelection(
   selection: PurgeSelection,
 ): Promise<PurgeSelection> {
   if (!(await isMisread(api, info, selection))) return selection
+  if (isLeaderless(info)) return correctSelection(api, await waitForLeader(api, info), selection)
 
   const seq =
     (await findStartByGaps(api, info, selection)) ??
@@ -68,7 +69,8 @@ async function isMisread(
   if (filter !== '>') return false
 
   const hasGaps = countDeletedSequences(info) > 0
-  const keepIsMiscounted = keep ? hasGaps && keep < state.messages : false
+  // A replica without a leader may not know of the gaps.
+  const keepIsMiscounted = keep ? isLeaderless(info) || (hasGaps && keep < state.messages) : false
   // File streams are right since 2.10, which is also the first version that reports its time.
   if (config.storage !== 'memory') return keepIsMiscounted && !ts
 
