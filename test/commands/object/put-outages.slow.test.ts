@@ -5,6 +5,7 @@ import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
 import {startDroppingProxy} from '#support/proxies/drop.ts'
+import {startPausingProxy} from '#support/proxies/pause.ts'
 import {nats as program} from '#support/run/cli.ts'
 import {until} from '#support/servers/client.ts'
 import {objectsOn, sha256} from '#support/servers/objects.ts'
@@ -23,6 +24,8 @@ const file = (name: string, data: Uint8Array | string = 'hello object\n') => {
   return name
 }
 const via = (url: string) => ({cwd, env: {NATS_URL: url}, timeout: 100_000})
+const CHUNKS_LEFT = /Chunks may be left on (\S+): .* then remove them: nats (.+)/
+
 test('chunks that cannot be removed are reported', async () => {
   await objects.create('GONE')
   const own = await startServer({jetstream: true})
@@ -87,8 +90,37 @@ test('put from a pipe fails if the connection is lost and chunks are too large f
   expect(failed.stderr).toContain('it may or may not be stored')
   expect(failed.code).toBe(5)
 
+  // The server can store a chunk of the lost connection after the removal.
+  expect(failed.stderr).toMatch(CHUNKS_LEFT)
+  const [, subject = '', advice = ''] = CHUNKS_LEFT.exec(failed.stderr)!
+  await objects.client.store([{subject, body: 'late'}])
+  expect((await nats(`${advice.replaceAll("'", '')} -f`)).code).toBe(0)
+
   const {nuid, chunks} = await objects.info('CUT3', 'x')
   expect(await objects.chunks('CUT3')).toEqual({[nuid]: chunks})
+})
+
+test('put that starts over deletes a chunk of the lost connection that is stored late', async () => {
+  await objects.create('LATE')
+  const commit = await startPausingProxy(server, /^HPUB \$O\.LATE\.M\./)
+  const {url} = await startDisconnectingProxy(
+    {port: Number(new URL(commit.url).port)},
+    {up: true, bytes: 5 * MB + 1000},
+  )
+  file('late', randomBytes(10 * MB))
+  const put = program.start('object put LATE late --chunk-size 1MiB --json', via(url))
+
+  await commit.paused
+  await until(() => put.stderr().includes('Starting over'))
+  expect(put.stderr()).toMatch(CHUNKS_LEFT)
+  const [, subject = ''] = CHUNKS_LEFT.exec(put.stderr())!
+  await objects.client.store([{subject, body: 'late'}])
+  commit.resume()
+
+  const {stdout, code} = await put.done
+  expect(code).toBe(0)
+  const {nuid, chunks} = JSON.parse(stdout)
+  expect(await objects.chunks('LATE')).toEqual({[nuid]: chunks})
 })
 
 test('a lost chunk is never stored behind later ones: put starts over with a file, and fails for a pipe', async () => {

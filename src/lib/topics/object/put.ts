@@ -92,7 +92,7 @@ export async function putObject(
   hooks: PutHooks,
 ) {
   const chunkSize = resolveChunkSize(api, object.chunkSize)
-  /** Subjects of failed attempts whose chunks could not be removed yet. */
+  /** Subjects of failed attempts that may still have chunks. */
   const leftoverSubjects = new Set<string>()
 
   for (let attempt = 1; ; attempt++) {
@@ -122,7 +122,7 @@ function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, reporter: Repor
   )
 }
 
-/** @param leftoverSubjects gets the subject of a failed attempt whose chunks cannot be removed */
+/** @param leftoverSubjects gets the subject of a failed attempt that may still have chunks */
 async function putOnce(
   api: JetStreamApi,
   source: UploadSource,
@@ -148,8 +148,8 @@ async function putOnce(
     // If the metadata may be stored, it needs its chunks.
     if (error instanceof UnknownCommitError || !sender.mayHaveStored()) throw error
 
-    const outcome = await removeFailedUpload(api, sender, {bucket, subject}, hooks)
-    if (outcome === 'failed') leftoverSubjects.add(subject)
+    const areAllRemoved = await removeFailedUpload(api, sender, {bucket, subject}, hooks)
+    if (!areAllRemoved) leftoverSubjects.add(subject)
     throw error
   } finally {
     sender.close()
@@ -162,13 +162,16 @@ async function putOnce(
   return stored
 }
 
-/** Removes the chunks of a failed attempt. Problems are only reported, so as not to hide its error. */
+/**
+ * Removes the chunks of a failed attempt, and returns whether none can be left. Problems are only
+ * reported, so as not to hide the error of the attempt.
+ */
 async function removeFailedUpload(
   api: JetStreamApi,
   sender: ChunkSender,
   {bucket, subject}: {bucket: string; subject: string},
   {announcement, signal, reporter}: PutHooks,
-): Promise<'requested' | 'failed'> {
+): Promise<boolean> {
   const timeoutMs = signal.aborted ? INTERRUPTED_TIMEOUT_MS : api.timeout
   const areAllAnswered = await sender.settle(timeoutMs)
   try {
@@ -177,16 +180,15 @@ async function removeFailedUpload(
     const isRemoved = await (signal.aborted
       ? waitAtMost(timeoutMs + TIMEOUT_MARGIN_MS, removal)
       : removal)
-    if (!areAllAnswered || !isRemoved) {
-      const hint = suggestRemoval(bucket, subject)
-      reporter.inform(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
-    }
-    return 'requested'
+    if (areAllAnswered && isRemoved) return true
+
+    const hint = suggestRemoval(bucket, subject)
+    reporter.inform(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
   } catch (failure) {
     const {message, hint} = failure as CliError
     reporter.inform(`${message}; ${hint}`)
-    return 'failed'
   }
+  return false
 }
 
 /** @throws CliError (4 or 9) if the new object is stored, but the chunks of the old one remain */

@@ -113,9 +113,13 @@ export class ChunkSender {
     return {size: this.bytesRead, chunks: this.chunksSent, digest: writeDigest(hash.digest())}
   }
 
-  /** Waits up to `ms` until all chunks in flight are stored or refused. Returns whether they are. */
-  settle(ms: number): Promise<boolean> {
-    return this.publisher.answeredAll(ms).catch(() => false)
+  /**
+   * Waits up to `ms` until all chunks in flight are stored or refused. Returns whether they are. A
+   * chunk with an unknown outcome is neither: the server can still store it later.
+   */
+  async settle(ms: number): Promise<boolean> {
+    const areAllAnswered = await this.publisher.answeredAll(ms).catch(() => false)
+    return areAllAnswered && !this.isOutcomeUnknown
   }
 
   /** Whether any chunk is or may be stored. */
