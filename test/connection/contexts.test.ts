@@ -137,9 +137,8 @@ describe('credentials of a context', () => {
     expect(await code(['--context', 'bad', '--password', 'pass'], bad())).toBe(0)
     expect(await code(['--context', 'bad'], bad(), {env: {NATS_PASSWORD: 'pass'}})).toBe(0)
     expect(await code(['--context', 'bad', '--user', 'user', '--password', 'pass'], bad())).toBe(0)
-    expect(
-      await code(['--context', 'plain'], plain(), {env: {NATS_USER: 'other', NATS_PASSWORD: 'no'}}),
-    ).toBe(4)
+    const env = {NATS_CONTEXT: 'plain', NATS_USER: 'other', NATS_PASSWORD: 'no'}
+    expect(await code([], plain(), {env})).toBe(4)
   })
 
   test('are kept for another server', async () => {

@@ -10,6 +10,7 @@ import {explainClaims} from '#topics/auth/show/explain.ts'
 
 export default class AuthExplain extends NatsCommand {
   readonly impact = 'reads'
+  protected override readonly explainsSettings = true
   static override summary = 'Explain a JWT or credentials file'
   static override description = 'Works offline. Seeds are never shown.'
   static override examples = examples('alice.creds', 'ACME --json')

@@ -22,6 +22,7 @@ type Explanation = {
 
 export default class ContextExplain extends ContextBaseCommand {
   readonly impact = 'reads'
+  protected override readonly explainsSettings = true
   static override summary = 'Show where each connection setting comes from'
   static override description =
     'A flag takes precedence over the environment variable, then the context, then the default. --connect connects to each server and shows each step; the exit code is that of the failure, or 9 if only some servers fail.'

@@ -90,6 +90,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Flags that replace `impact` when they are given. */
   readonly impactOfFlags?: ImpactOfFlags
 
+  /** Whether it shows the connection settings, also if a variable contradicts --context. */
+  protected readonly explainsSettings: boolean = false
+
   /** Undefined for a plugin, and if oclif or another program has started the command. */
   protected program?: RunningProgram
   protected globals: GlobalFlags = {}
@@ -271,6 +274,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       // The session of `nats shell` is a pool: it keeps connections open between its commands.
       pool: this.program?.session,
       readOnlyRefusal: impact === 'reads' ? undefined : `\`${name}\` can ${verb} data`,
+      explainsSettings: this.explainsSettings,
     })
   }
 

@@ -1,4 +1,4 @@
-import {expect, test} from 'vitest'
+import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {startServer} from '#support/servers/server.ts'
 import {ACCOUNTS} from '#support/servers/system.ts'
@@ -8,6 +8,8 @@ const home = temporaryFolder()
 const as = (user: string) => url.replace('://', `://${user}:p@`)
 await nats.json(`context add pair --server ${url} --user app --password p`, {home})
 await nats.json(`context add in-url --server ${as('app')}`, {home})
+
+await nats.json('context add no-url --user app --password p', {home, env: {NATS_URL: ''}})
 
 const VARIABLES = {
   NATS_USER: (user: string) => ({NATS_URL: url, NATS_USER: user, NATS_PASSWORD: 'p'}),
@@ -20,17 +22,57 @@ test.each([
   ['NATS_URL', 'pair'],
   ['NATS_URL', 'in-url'],
 ] as const)(
-  '%s gets a warning if it has another login than the context %s',
+  '%s with another login than the context %s is refused beside --context, and else gets a warning',
   async (name, context) => {
-    const logIn = (user: string) =>
-      nats(`request $SYS.REQ.USER.INFO x --raw --context ${context}`, {
+    const logIn = (user: string, flags: string, env = {}) =>
+      nats(`request $SYS.REQ.USER.INFO x --raw ${flags}`, {
         home,
-        env: VARIABLES[name](user),
+        env: {...VARIABLES[name](user), ...env},
       })
 
-    const other = await logIn('sys')
-    expect(other.stdout).toContain('"user":"sys"')
-    expect(other.stderr).toContain(`${name} takes precedence over context "${context}"`)
-    expect(await logIn('app')).toMatchObject({code: 0, stderr: ''})
+    const flag = `--context ${context}`
+    const refused = await logIn('sys', flag)
+    expect(refused).toMatchObject({code: 2, stdout: ''})
+    expect(refused.stderr).toContain(`${flag} and ${name} disagree`)
+    expect(await logIn('app', flag)).toMatchObject({code: 0, stderr: ''})
+
+    for (const other of [
+      await logIn('sys', '', {NATS_CONTEXT: context}),
+      await logIn('sys', flag, {NATS_COMPAT: 'go'}),
+    ]) {
+      expect(other.stdout).toContain('"user":"sys"')
+      expect(other.stderr).toContain(`${name} takes precedence over context "${context}"`)
+    }
   },
 )
+
+test('NATS_URL does not silently drop the login in the URL of --context', () =>
+  nats.fails('rtt --context in-url', 2, 'disagree', {home}))
+
+test.each(['NATS_USER', 'NATS_URL'] as const)('both ways out work for %s', async (name) => {
+  const options = {home, env: VARIABLES[name]('sys')}
+  const line = "nats request '$SYS.REQ.USER.INFO' x --raw --context pair"
+  const {stderr} = await nats.shell(line, options)
+  const [, variables, flag] = /unset (.*); to use the variable, add (.*)/.exec(stderr)!
+  const unset = await nats.shell(`unset ${variables!.replace(' and', '')}; ${line}`, options)
+  expect(unset.stdout).toContain('"user":"app"')
+  expect((await nats.shell(`${line} ${flag}`, options)).stdout).toContain('"user":"sys"')
+})
+
+describe('NATS_URL beside --context', () => {
+  const {port} = new URL(url)
+  const other = 'nats://127.0.0.1:1'
+
+  test.each([
+    ['another port', other, 'rtt --context pair', 2],
+    ['another host', `nats://other.invalid:${port}`, 'rtt --context pair', 2],
+    ['one more server', `${url},${other}`, 'rtt --context pair', 2],
+    ['a shell', other, 'shell --context pair', 2],
+    ['another loopback name', `localhost:${port}`, 'pub a b --context pair', 0],
+    ['a flag that wins', other, `rtt --context pair --server ${url}`, 0],
+    ['a context without a server', url, 'rtt --context no-url', 0],
+    ['explain', other, 'context explain --context pair', 0],
+  ])('%s', async (_, NATS_URL, line, code) => {
+    expect(await nats(line, {home, env: {NATS_URL}})).toMatchObject({code})
+  })
+})

@@ -38,7 +38,11 @@ type Options = {
    * Undefined for a command that only reads.
    */
   readOnlyRefusal?: string
+  /** The command shows the settings, so a variable that contradicts --context is no error. */
+  explainsSettings?: boolean
 }
+
+const SERVER_AND_LOGIN = ['server', 'creds', 'nkey', 'jwt', 'user', 'token', 'tlscert'] as const
 
 /**
  * The context, or the reason why it cannot be read. The error is thrown only if a command needs the
@@ -117,18 +121,24 @@ export class Connections {
 
   private async resolveOwnSettings(): Promise<Settings> {
     const settings = await this.resolve(this.flags, process.env, () => this.context)
-    const serverAndLogin = ['server', 'creds', 'nkey', 'jwt', 'user', 'token'] as const
-    const isFromVariable = serverAndLogin.some(
+    const isFromVariable = SERVER_AND_LOGIN.some(
       (name) => settings[name]?.source.from === 'environment',
     )
-    if (this.context && isFromVariable) {
-      const {describeOverruled} = await import('./overruled.ts')
-      const warning = describeOverruled(settings, this.context)
-      // A user who has asked for the context by its name is warned at once.
-      if (!isContextNamed(this.flags)) this.overruledWarning = warning
-      else if (warning) this.options.events.reporter.warn(warning)
-    }
+    if (this.context && isFromVariable) await this.checkVariables(settings, this.context)
     return settings
+  }
+
+  /** @throws UsageError if a variable and --context disagree on the server or the login */
+  private async checkVariables(settings: Settings, {name, context}: SavedContext): Promise<void> {
+    const {describeOverruled, findOverruled, refuseOverruled} = await import('./overruled.ts')
+    const overruled = findOverruled(settings, context)
+    if (!overruled) return
+    if (this.flags.context && !this.options.explainsSettings) refuseOverruled(overruled, name)
+
+    const warning = describeOverruled(overruled, name)
+    // A user who has asked for the context by its name is warned at once.
+    if (isContextNamed(this.flags)) this.options.events.reporter.warn(warning)
+    else this.overruledWarning = warning
   }
 
   /**

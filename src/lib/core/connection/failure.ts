@@ -9,7 +9,7 @@ import {joinWithAnd, quoteForShell} from '#core/base/text.ts'
 import {dateTime, goDuration, shortList} from '#core/output/human.ts'
 import {ClosedByPeer, isFromServer, isLateLogin, rejectsCredentials} from '#core/wire/fault.ts'
 import {ProxyRefusal} from '#core/wire/http-proxy.ts'
-import {type ConnectStage, isWebSocket, type Server} from '#core/wire/server.ts'
+import {type ConnectStage, isLoopback, isWebSocket, type Server} from '#core/wire/server.ts'
 import {NoTlsOffered} from '#core/wire/transport.ts'
 import {contextNames, selectedContextName} from './context-store/store.ts'
 import {
@@ -106,8 +106,7 @@ function suggestContext({settings}: FailedAttempt): string {
 function suggestProxy({stage, server, settings}: FailedAttempt): string {
   const proxyVariable = ['HTTPS_PROXY', 'https_proxy'].find((variable) => process.env[variable])
   const isUnreached = ['resolve', 'connect', 'info', 'websocket'].includes(stage)
-  const isLoopback = /^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/i.test(server.host)
-  if (!proxyVariable || !isUnreached || isLoopback || findProxy(settings)) return ''
+  if (!proxyVariable || !isUnreached || isLoopback(server.host) || findProxy(settings)) return ''
   return `; ${proxyVariable} is not used: to connect through it, pass --http-proxy "$${proxyVariable}"`
 }
 

@@ -1,27 +1,61 @@
+// Variables take precedence over a context. One that was exported long ago can thus send a command
+// to another server or account than the context that the user has in mind.
+
 import {resolve} from 'node:path'
-import {formatAddress, type Server} from '#core/wire/server.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {formatAddress, isSameHost, type Server} from '#core/wire/server.ts'
 import type {Context} from './context-store/context.ts'
-import type {SavedContext} from './context-store/store.ts'
+import {readExecSession} from './context-store/exec.ts'
 import {chooseLoginMethod, overridesUrl} from './login/auth.ts'
 import {filePath} from './login/location.ts'
 import {isReference} from './login/secrets.ts'
 import {parseServers} from './settings/servers.ts'
-import type {Settings} from './settings/settings.ts'
+import {type Settings, textSettings} from './settings/settings.ts'
 
-/** A warning if variables name other servers or another login than the context. */
-export function describeOverruled(settings: Settings, {name, context}: SavedContext) {
-  const describe = (variable: string, used: string) =>
-    `${variable} takes precedence over context "${name}": using ${used}; unset it to use the context`
+/** A variable that names other servers or another login than a context. */
+export type Overruled = {
+  variable: string
+  /** The addresses in the variable, or `another login`. */
+  used: string
+}
+
+/** What the context does not set cannot be overruled. */
+export function findOverruled(settings: Settings, context: Context): Overruled | undefined {
   const {server} = settings
   const savedServers = parseSaved(context.url)
-  const usedAddresses = server.value.map(formatAddress)
-  const isElsewhere = usedAddresses.some((one) => !savedServers.map(formatAddress).includes(one))
-  if (server.source.from === 'environment' && context.url !== '' && isElsewhere) {
-    return describe('NATS_URL', usedAddresses.join(', '))
+  const isSaved = (one: Server) =>
+    savedServers.some(({host, port}) => port === one.port && isSameHost(host, one.host))
+  if (server.source.from === 'environment' && context.url !== '' && !server.value.every(isSaved)) {
+    return {variable: 'NATS_URL', used: server.value.map(formatAddress).join(', ')}
   }
 
-  const variable = findVariableOfOtherLogin(settings, context, savedServers)
-  return variable && describe(variable, 'another login')
+  const variable =
+    findVariableOfOtherLogin(settings, context, savedServers) ??
+    findVariableOfOtherCertificate(settings, context)
+  return variable ? {variable, used: 'another login'} : undefined
+}
+
+export const describeOverruled = ({variable, used}: Overruled, contextName: string): string =>
+  `${variable} takes precedence over context "${contextName}": using ${used}; unset it to use the context`
+
+/**
+ * For a context that --context names. Inside `server exec` the variables win, because a test must
+ * never be sent to the servers of a context.
+ *
+ * @throws UsageError, except there and with NATS_COMPAT=go
+ */
+export function refuseOverruled({variable, used}: Overruled, contextName: string): void {
+  if (followsGoClient() || readExecSession()) return
+
+  const [flag] = Object.entries(textSettings).find(
+    ([, one]) => 'env' in one && one.env === variable,
+  )!
+  const variables = variable === 'NATS_USER' ? 'NATS_USER and NATS_PASSWORD' : variable
+  throw new UsageError(
+    `--context ${contextName} and ${variable} disagree: the variable names ${used}`,
+    `to use the context, unset ${variables}; to use the variable, add --${flag} "$${variable}"`,
+  )
 }
 
 /** The variable that the login comes from, if the context has only other logins. */
@@ -41,17 +75,26 @@ function findVariableOfOtherLogin(
   const savedLogins = [creds, nsc, nkey, jwt, user || savedServers[0]?.user, context.token]
     .filter(Boolean)
     .map(String)
+  const dropsLoginOfUrl = server.source.from === 'environment' && savedServers[0]?.user
+  if (!usedLogin && dropsLoginOfUrl) return server.source.name
   if (usedLogin?.source.from !== 'environment' || savedLogins.length === 0) return undefined
 
   // If the context has a reference such as env://NAME, a plugin gets its text in a variable. A
   // `nats` that the plugin runs must not warn about that, so a reference matches any text.
   const isSame = savedLogins.some((one) =>
-    key
-      ? resolve(filePath(one)) === resolve(filePath(usedLogin.value))
-      : one === usedLogin.value || isReference(one),
+    key ? isSameFile(one, usedLogin.value) : one === usedLogin.value || isReference(one),
   )
   return isSame ? undefined : usedLogin.source.name
 }
+
+/** A server can take the user from the client certificate. */
+function findVariableOfOtherCertificate({tlscert}: Settings, {cert}: Context): string | undefined {
+  if (tlscert?.source.from !== 'environment' || cert === '') return undefined
+  return isSameFile(cert, tlscert.value) ? undefined : tlscert.source.name
+}
+
+const isSameFile = (one: string, other: string): boolean =>
+  resolve(filePath(one)) === resolve(filePath(other))
 
 /** An invalid URL is no error here, because it is not used. */
 function parseSaved(url: string): Server[] {

@@ -78,6 +78,14 @@ export const requestUrl = (server: Server): string =>
 /** The URL for output, without login and query, which may contain a token. */
 export const formatUrl = (server: Server): string => requestUrl(server).replace(/[?#].*$/s, '?***')
 
+/** A client that connects to 0.0.0.0 also reaches its own machine. */
+export const isLoopback = (host: string): boolean =>
+  /^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/i.test(host)
+
+/** For hosts that `URL` has normalized. All loopback names are one host. */
+export const isSameHost = (one: string, other: string): boolean =>
+  one === other || (isLoopback(one) && isLoopback(other))
+
 /** For hosts that `URL` has normalized. Unlike `net.isIP`, this needs no module. */
 export const isIpAddress = (host: string): boolean =>
   host.includes(':') || /^\d+\.\d+\.\d+\.\d+$/.test(host)
