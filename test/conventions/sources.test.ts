@@ -82,7 +82,7 @@ test.each([
   expect(lines(pattern, /^lib\/core\/output\//)).toEqual([])
 })
 
-test('only shouldAsk decides on questions; these files read keys or run programs', () => {
+test('only canAsk decides on questions; these files read keys or run programs', () => {
   const others =
     /^lib\/core\/output\/|\/(browse|shell|stream\/view|change\/edit|body-notes|input|child)\.ts$/
   expect(lines(/\bisInputTerminal\b/, others)).toEqual([])

@@ -1,6 +1,6 @@
 import {describeError, Exit, ExitCode} from '#core/base/errors.ts'
 import {Args, examples, Flags, force, textFlag} from '#core/flags/flags.ts'
-import {reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
+import {listAllForecasts, reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
 import {addLosses} from '#core/jetstream/api/destructive/loss.ts'
 import {BenchCommand} from '#topics/bench/commands/command.ts'
 import {checkStreamConflicts} from '#topics/bench/commands/plan-file/check-streams.ts'
@@ -116,7 +116,7 @@ export default class BenchRun extends BenchCommand {
     }
 
     const {lossPlan, hasForeignLoss} = await this.checkAndForecastLoss(plans, {'dry-run': true})
-    const {forecasts = []} = lossPlan
+    const forecasts = listAllForecasts(lossPlan)
     reportForecasts(forecasts, this.reporter)
     const {messages} = addLosses(forecasts.map(({loss}) => loss))
     return {messages, isForeign: hasForeignLoss}

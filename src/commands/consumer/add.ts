@@ -20,7 +20,7 @@ import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {writePrivateReport} from '#core/os/output-file.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {Place} from '#topics/consumer/config/build.ts'
 import {addFlags, consumerHelpGroups, contradictions} from '#topics/consumer/config/flags.ts'
 import {checkBeforePrompts} from '#topics/consumer/config/questions.ts'
@@ -37,7 +37,7 @@ export default class ConsumerAdd extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Create a consumer'
   static override description =
-    'In a terminal it prompts for missing settings. With --defaults, with CI set or without a terminal, they get their defaults; without a terminal and --target, it is a pull consumer. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, and settings without a flag are reset: it shows them, and asks in a terminal.'
+    'In a terminal it prompts for missing settings. With --defaults, with CI set or without a terminal, they get their defaults; without a terminal and --target, it is a pull consumer. --config reads a file; flags override it. An existing consumer is updated, as far as the server allows, and settings without a flag are reset, with a warning. A filter that deletes unread messages needs a confirmation.'
   static override aliases = ['consumer:create', 'consumer:new']
   static override examples = [
     'nats consumer add ORDERS DISPATCH --pull --defaults',
@@ -96,7 +96,7 @@ export default class ConsumerAdd extends NatsCommand {
     if (!file) checkBeforePrompts(args, flags, isDraft, this.reporter)
 
     // A wrong stream should be reported before the user is asked for a name.
-    const asksName = !file && !args.consumer && !flags.ephemeral && shouldAsk('required')
+    const asksName = !file && !args.consumer && !flags.ephemeral && canAsk()
     const pickOptions = {all: flags.all, mustExist: asksName}
     // A draft needs neither a server nor a stream.
     const place = isDraft ? undefined : await this.pickPlace(args.stream, pickOptions)

@@ -6,7 +6,7 @@ import {
   selectedContextName,
 } from '#core/connection/context-store/store.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {connectionFailure, tryConnection} from '#topics/context/check.ts'
 import {ContextCommand, pickContext} from '#topics/context/command.ts'
 
@@ -43,7 +43,7 @@ export default class ContextInfo extends ContextCommand {
   }
 
   private async pick(): Promise<string> {
-    if (shouldAsk('required')) return pickContext('Which context to show?')
+    if (canAsk()) return pickContext('Which context to show?')
     throw new NotFoundError(
       'no context is selected and no name was given',
       'give a name, or select one: nats context select NAME',

@@ -22,7 +22,7 @@ export default class KvEdit extends BucketEditCommand {
   readonly impact = 'deletes'
   static override summary = "Edit a bucket's configuration"
   static override description =
-    'Only the given settings change. If that deletes values, it reports how many, and asks on a terminal. --source adds to the existing sources. With --no-mirror the bucket keeps the mirrored keys, stored under new revisions; if it is stopped, run it again. The --ttl of the bucket starts again for these keys.'
+    'Only the given settings change. If that deletes values, it reports how many, and needs a confirmation. --source adds to the existing sources. With --no-mirror the bucket keeps the mirrored keys, stored under new revisions; if it is stopped, run it again. The --ttl of the bucket starts again for these keys.'
   static override examples = examples('CONFIG --history 10 --ttl 30d')
   static override args = {bucket: bucketArg}
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'dry-run']

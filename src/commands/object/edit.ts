@@ -13,7 +13,7 @@ export default class ObjectEdit extends BucketEditCommand {
   readonly impact = 'deletes'
   static override summary = "Edit an object store's configuration"
   static override description =
-    'Only the given settings change. If that deletes objects, it reports that, and asks on a terminal.'
+    'Only the given settings change. If that deletes objects, it reports that, and needs a confirmation.'
   static override examples = examples('FILES --ttl 90d --description "Reports"')
   static override args = {bucket: bucketArg}
   static override flags = withFieldNames(BUCKET_FIELDS, {...bucketFlags, ...confirmationFlags})

@@ -20,7 +20,7 @@ import {valuesByName} from '#core/message/record.ts'
 import {openStdin, readsStdin} from '#core/message/stdin.ts'
 import {bytes as formatBytes} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {checkObjectName, findStored, nameOfFile} from '#topics/object/meta.ts'
 import {putObject, resolveChunkSize} from '#topics/object/put.ts'
 import {renderObject} from '#topics/object/render.ts'
@@ -76,7 +76,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       const before = await findStored(api, bucket, name, {mayBeNew: true})
       const replaced =
         before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
-      if (replaced && !flags.force && shouldAsk('required')) {
+      if (replaced && !flags.force && canAsk()) {
         this.changes.showOnStdout(`${renderObject(replaced)}\n`)
       }
       // Only a replacement is confirmed, and needs --force without a terminal. A new object needs

@@ -12,7 +12,7 @@ import {isFolder} from '#core/os/file-types.ts'
 import {refuseStdout} from '#core/os/files.ts'
 import {isAbandoned} from '#core/os/partial-file.ts'
 import {bytes, counted, shortList} from '#core/output/human.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {
   type Contents,
   readContents,
@@ -101,7 +101,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
       await reportDryRun(api, bucket, plan.actions, {down, report})
     } else {
       const question = flags.force ? undefined : composeQuestion(plan, targetNoun, target, flags)
-      if (question && shouldAsk(question.asks)) this.showDeletions(plan, flags)
+      if (question && canAsk()) this.showDeletions(plan, flags)
       const change = {
         effect: `synchronize ${target}`,
         streams: [toStreamName(OBJECT, bucket)],
@@ -204,8 +204,8 @@ const isDeletion = ({action}: SyncAction) => action === 'delete'
 
 /**
  * The question about the deletions of a plan; undefined if it has none. Without a terminal, an
- * `optional` question is skipped, and a `required` one fails. Only deleting everything requires an
- * answer, because scripts for earlier versions do not pass --force.
+ * `optional` question is skipped, and a `required` one fails. --delete asks for the deletions, so
+ * only deleting everything requires an answer: the other side may be empty by mistake.
  */
 function composeQuestion(
   {actions, unchanged}: SyncPlan,

@@ -9,7 +9,7 @@ import {subjectMapping} from '#core/message/subject-mapping.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
 import {formatNumber} from '#core/output/human.ts'
 import {askText} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 
 export default class ServerMappings extends NatsCommand<{subject: string; mapped?: string}> {
   static override aliases = ['server:mapping']
@@ -55,7 +55,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
 
     let count = 0
     let failed = 0
-    for await (const subject of shouldAsk('required') ? promptForSubjects() : linesOfStdin()) {
+    for await (const subject of canAsk() ? promptForSubjects() : linesOfStdin()) {
       count++
       let mapped: string | undefined
       try {
@@ -71,7 +71,7 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
     }
 
     // Subjects that were typed at the prompt do not make the command fail.
-    if (failed === 0 || shouldAsk('required')) return
+    if (failed === 0 || canAsk()) return
     const exitCode = failed < count ? ExitCode.Partial : ExitCode.Failed
     throw new CliError(
       `${formatNumber(failed)} of ${formatNumber(count)} subjects could not be mapped`,

@@ -7,7 +7,7 @@ import {allStreamsFlag, askSequence, pickStream} from '#core/jetstream/api/pick.
 import {getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage, withMessage} from '#core/jetstream/read/stored-message.ts'
 import {Translation} from '#core/message/program.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {renderItem} from '#topics/stream/messages.ts'
 
 export default class StreamGet extends NatsCommand {
@@ -50,7 +50,7 @@ export default class StreamGet extends NatsCommand {
       'stored',
     )
     const api = await this.jetstream()
-    const willAsk = args.id === undefined && subject === undefined && shouldAsk('required')
+    const willAsk = args.id === undefined && subject === undefined && canAsk()
     const stream = await pickStream(api, args.stream, {all: flags.all, mustExist: willAsk})
 
     const query =

@@ -17,7 +17,7 @@ import type {Position} from '#core/jetstream/read/position.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {Translation} from '#core/message/program.ts'
 import {askYes} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {findUnfinished} from '#topics/stream/consumer-range.ts'
@@ -63,7 +63,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
 
   async run() {
     const {args, flags} = await this.parse(StreamView)
-    const isPaged = shouldAsk('optional') && isOutputTerminal()
+    const isPaged = canAsk() && isOutputTerminal()
     if (isPaged && args.size > MAX_PAGE) {
       this.notice(`Page size is limited to ${MAX_PAGE}, setting to ${MAX_PAGE}...`)
     }

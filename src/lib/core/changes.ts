@@ -6,7 +6,7 @@ import type {
   LossPlan,
 } from '#core/jetstream/api/destructive/announcement.ts'
 import type {Replacement} from '#core/output/layout/replaced.ts'
-import {type QuestionKind, shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk, type QuestionKind} from '#core/output/prompt/questions.ts'
 import {type Reporter, toWarning} from '#core/output/reporter.ts'
 import {styled, type Text} from '#core/output/sanitize.ts'
 import {beforeEnd, continueWithoutOutput, keepForPrompt, writeStderr} from '#core/output/stdout.ts'
@@ -65,7 +65,7 @@ export class Changes {
    */
   show(text: Text, {force, 'dry-run': isDryRun}: {force?: boolean; 'dry-run'?: boolean}): void {
     if (!isDryRun) this.continueIfStdoutCloses()
-    const isAsking = !force && !isDryRun && shouldAsk('required')
+    const isAsking = !force && !isDryRun && canAsk()
     if (isAsking && !this.isStdoutSeen()) writeStderr(styled`${text}\n`)
     else this.output.log(text)
   }
@@ -85,8 +85,7 @@ export class Changes {
 
   /**
    * Asks for confirmation, unless --force is given. Without a terminal, a `required` question is an
-   * error that suggests `flag`, while `optional` and `timed` ones are skipped. A `timed` question
-   * also counts as confirmed if nobody presses a key.
+   * error that suggests `flag`, and an `optional` one is skipped.
    *
    * @returns whether it has asked
    * @throws CliError if the user declines
@@ -97,44 +96,20 @@ export class Changes {
     {kind = 'required', flag = '--force'}: {kind?: QuestionKind; flag?: string} = {},
   ): Promise<boolean> {
     this.continueIfStdoutCloses()
-    if (force || (kind !== 'required' && !shouldAsk(kind))) return false
+    if (force || (kind === 'optional' && !canAsk())) return false
 
-    const text = this.withTarget(question)
-    let isConfirmed: boolean
-    if (kind === 'timed') {
-      const {askTimed} = await import('#core/output/prompt/ask-timed.ts')
-      isConfirmed = await askTimed(text, flag, this.output.reporter)
-    } else {
-      const {askYes} = await import('#core/output/prompt/ask.ts')
-      isConfirmed = await askYes(text, flag)
-    }
+    const {askYes} = await import('#core/output/prompt/ask.ts')
+    const isConfirmed = await askYes(this.withTarget(question), flag)
     if (!isConfirmed) throw new CliError('aborted, nothing changed')
     return true
   }
 
-  /**
-   * Shows several replacements. If one of them needs a confirmation, this asks once in a terminal.
-   * A script only gets the warnings.
-   */
-  async confirmReplacements(replacements: Replacement[], flags: {force?: boolean}): Promise<void> {
-    let mustAsk = false
-    for (const replacement of replacements) {
-      const {needsConfirmation} = await this.showReplacement(replacement)
-      mustAsk ||= needsConfirmation
-    }
-    if (mustAsk) await this.confirm('Replace these settings?', flags, {kind: 'timed'})
-  }
-
-  /**
-   * Warns with the old and new values of the replaced settings, if there are any. A confirmation is
-   * needed if one of the new values was not given by the user.
-   */
-  async showReplacement(replacement?: Replacement): Promise<{needsConfirmation: boolean}> {
-    if (!replacement?.settings.length) return {needsConfirmation: false}
-    const {describeReplacement, hasUnnamed} = await import('#core/output/layout/replaced.ts')
+  /** Warns with the old and new values of the replaced settings, if there are any. */
+  async showReplacement(replacement?: Replacement): Promise<void> {
+    if (!replacement?.settings.length) return
+    const {describeReplacement} = await import('#core/output/layout/replaced.ts')
     // `isData` keeps the values from being taken for a suggested command, which would get flags.
     this.reporter.report({...toWarning(describeReplacement(replacement)), isData: true})
-    return {needsConfirmation: hasUnnamed(replacement)}
   }
 
   /**
@@ -146,10 +121,9 @@ export class Changes {
   }
 
   /**
-   * For a change whose loss is only a side effect. If there is a loss, this warns, and in a
-   * terminal it asks. A `replacement` is confirmed with the same question.
+   * For a change whose loss is only a side effect. If there is a loss, this warns. If stored data
+   * is deleted at once, it needs a yes or --force. A `replacement` is only shown.
    *
-   * @param plan its `asks` is the kind of question that is asked even if nothing is removed
    * @returns the proof that the user was told, which requests that delete something need
    * @throws Exit (10) with --dry-run; CliError if the user declines, or (8) if the loss has grown
    *   during the question
@@ -159,8 +133,7 @@ export class Changes {
     flags: LossFlags,
   ): Promise<Announcement> {
     if (!flags['dry-run']) this.continueIfStdoutCloses()
-    const {needsConfirmation} = await this.showReplacement(replacement)
-    if (needsConfirmation) plan.asks ??= 'timed'
+    await this.showReplacement(replacement)
     const {Announcement} = await import('#core/jetstream/api/destructive/announcement.ts')
     return Announcement.make(plan, flags, {
       log: (text) => this.output.log(text),

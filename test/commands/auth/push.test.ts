@@ -3,7 +3,6 @@ import {expect, test} from 'vitest'
 import {startOperator} from '#support/fixtures/auth-operator.ts'
 import {place} from '#support/fixtures/auth-store.ts'
 import {nats} from '#support/run/cli.ts'
-import {stopTimer} from '#support/run/typing.ts'
 
 const QUIET = {code: 0, stderr: ''}
 
@@ -46,12 +45,8 @@ test('shows what a push from a fresh checkout removes', async () => {
   )
   rmSync(file('lineage'), {recursive: true})
 
-  const asking = nats.inTerminal(push('APP'), {...options, cols: 200})
-  await stopTimer(asking)
-  asking.write('n\r')
-  expect(await asking.done).toMatchObject({code: 1})
-
-  const {code, stderr} = await nats(push('APP'), options)
+  // It grants no new access, so a terminal does not ask either.
+  const {code, stdout: stderr} = await nats.shownInTerminal(push('APP'), {...options, cols: 300})
   expect(code).toBe(0)
   expect(stderr).toContain('the push removes the role packer')
   expect(stderr).toContain('the push changes limits.conn: -1 → 3')

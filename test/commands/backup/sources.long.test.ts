@@ -370,8 +370,6 @@ describe('on a terminal', () => {
     const {server} = await startBoth('newest')
     await server.run('stream rm ORDERS --force')
     const running = server.nats.inTerminal(ORIGIN, {cwd: server.cwd})
-    await running.waitFor('stdout', /press a key/)
-    running.write(' ')
     await running.waitFor('stdout', /Really restore/)
     running.write('n\r')
     expect((await running.done).code).toBe(1)

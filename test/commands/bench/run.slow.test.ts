@@ -285,6 +285,7 @@ describe('a run', () => {
 
   test('asks before it purges a stream that no benchmark created', async () => {
     await client.createStream('FOREIGN', {subjects: ['foreign']})
+    await client.storeNumbers('foreign', 1)
     const plan =
       "'{stages: [{name: a, jobs: [{kind: js pub sync, subject: foreign, stream: FOREIGN, purge: true, msgs: 10}]}]}'"
     await nats.fails(`bench run ${plan}`, 2, '--force')

@@ -1,11 +1,12 @@
 import {describe, expect, test} from 'vitest'
-import {stopTimer} from '#support/run/typing.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)
 await client.createStream('ORDERS', {subjects: ['orders.>']})
+await client.createStream('FULL', {max_msgs: 2})
+await client.storeNumbers('full.a', 2)
 await nats.each(['bench js pub sync own --create --msgs 5'])
 
 const countOrders = async () => (await client.api('STREAM.INFO.ORDERS')).state.messages
@@ -14,23 +15,25 @@ const plan = (...jobs: string[]) =>
 
 describe('a stream that the user did not name', () => {
   test.each([
-    'bench orders.a --pub 1 --sub 1',
-    'bench pub orders --multisubject',
-    'bench latency orders',
-    'bench service request orders.a',
-    plan('kind: pub, subject: orders.a'),
-  ])('gets nothing if the user declines: %s', async (line) => {
+    'bench full.a --pub 1 --sub 1 --msgs 5',
+    'bench pub full --multisubject --msgs 5',
+    'bench latency full --msgs 5',
+    'bench service request full.a --msgs 5',
+    plan('kind: pub, subject: full.a'),
+  ])('loses no messages without a yes: %s', async (line) => {
+    const {stderr} = await nats.fails(line, 2, 'pass --force')
+    expect(stderr).toContain('WARNING: Stream FULL: deletes')
+
     const running = nats.inTerminal(line)
-    await stopTimer(running)
-    expect(running.stdout()).toMatch(/WARNING: Stream ORDERS.*Really run the benchmark/s)
+    await running.waitFor('stdout', /WARNING: Stream FULL.*Really run the benchmark.*y\/N/s)
     running.write('n\r')
     const {code, stdout} = await running.whole()
     expect(code).toBe(1)
     expect(stdout).not.toContain('Starting')
-    expect(await countOrders()).toBe(0)
+    expect((await client.api('STREAM.INFO.FULL')).state.last_seq).toBe(2)
   })
 
-  test('gets the messages of a script, after a warning', async () => {
+  test('gets the messages after a warning, if it loses none', async () => {
     const {code, stderr} = await nats('bench pub orders.a --msgs 5')
     expect(code).toBe(0)
     expect(stderr).toMatch(/WARNING: Stream ORDERS .* writes test messages into it.*Starting/s)
@@ -38,7 +41,7 @@ describe('a stream that the user did not name', () => {
   })
 
   test.each([
-    'bench orders.a --pub 1 --force',
+    'bench orders.a --pub 1',
     'bench js pub sync orders.a --stream ORDERS',
     'bench pub own',
   ])('there is no question for %s', async (line) => {
@@ -50,6 +53,18 @@ describe('a stream that the user did not name', () => {
     const {stderr} = await nats(`${plan(create, 'kind: pub, subject: new')} --dry-run`)
     expect(stderr).toMatch(/^\S+ Stream NEW stores messages on new, which affects the result\n$/)
   })
+})
+
+test('a script uses the stream that it names, and purges an empty one without a yes', async () => {
+  await client.createStream('LOAD', {max_msgs: 5})
+  const line = 'bench js pub sync load.a --stream LOAD --msgs 5'
+  expect(await nats(`${line} --purge`)).toMatchObject({code: 0})
+  expect(await nats(line)).toMatchObject({code: 0, stderr: expect.stringContaining('deletes')})
+  await nats.fails(`${line} --purge`, 2, 'pass --force')
+
+  await client.createStream('COPY', {subjects: [], sources: [{name: 'LOAD'}], max_msgs: 5})
+  await until(async () => (await client.api('STREAM.INFO.COPY')).state.messages === 5)
+  await nats.fails(line, 2, 'WARNING: Stream COPY: deletes')
 })
 
 test.each([

@@ -44,7 +44,8 @@ describe('a connection flag without effect gets a warning', () => {
   test.each([
     ...WITHOUT_SETTINGS.map((line) => [`${line} -s ${NEW} --context dev`, '--server --context']),
     ['previous --token secret', '--token'],
-    ['add new --context dev --timeout 1s --user kim', '--context --timeout'],
+    ['add new --context dev --timeout 1s --user kim', '--timeout'],
+    ['add dev --context other', '--context'],
     ['copy dev new --connection-name x', '--connection-name'],
     ['edit dev --timeout 1s', '--timeout'],
     ['edit dev --context other --read-only', '--context'],

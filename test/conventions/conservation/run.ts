@@ -27,7 +27,8 @@ import {createShape, FULL_INTEREST, SHAPES, type Shape} from './shapes.ts'
 
 // Runs command lines on streams of every shape, and compares the stored messages before and after.
 // A message may only be gone if the output announced at least that many. A reading command changes
-// nothing, and neither does a dry run, which shows whether the real run fails or loses messages.
+// nothing, and neither does a dry run, which shows whether the real run fails or loses messages. A
+// line that is refused because of a loss must have changed nothing, and is repeated with --force.
 
 /** The number of cases whose streams exist at the same time with RUNS=all. */
 const ROUND = 150
@@ -256,7 +257,11 @@ class Lab {
     const running = start(text)
     const mayBeEndless = findImpact(one.line) === 'reads' || ENDLESS.test(text)
     if (mayBeEndless) await interruptWhenIdle(running, sent)
-    const result = await running.done
+    let result = await running.done
+    if (/WARNING: .*: deletes .*pass (--yes or )?--force/s.test(result.stderr)) {
+      expect(listPublished(sent).filter((subject) => !READING.test(subject))).toEqual([])
+      result = await start(`${text} --force`).done
+    }
     return {...one, result, requests: listPublished(sent), preview, previewRequests, lost: 0}
   }
 }

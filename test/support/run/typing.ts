@@ -3,13 +3,6 @@ import type {Running} from './running.ts'
 /** Removes escape sequences. */
 export const plain = (text: string): string => text.replace(/\u001b\[[\d;?]*[a-zA-Z]/g, '')
 
-/** Presses a key when a timed question is about to continue, and waits for the question itself. */
-export async function stopTimer(running: Running): Promise<void> {
-  const type = typist(running)
-  await type('', /press a key to decide/)
-  await type(' ', /y\/N/)
-}
-
 /** Types into a terminal, and waits for new output. */
 export function typist(running: Running): (keys: string, wanted: RegExp) => Promise<void> {
   let seen = 0

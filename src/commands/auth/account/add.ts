@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, textFlag, withDefaultsInHelp, withGroups} from '#core/flags/flags.ts'
 import {askText, askYes, describeDefaults} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {
   accountContradictions,
   accountFlags,
@@ -55,7 +55,7 @@ export default class AuthAccountAdd extends NatsCommand {
       flags['js-tier'] !== undefined ||
       flags['js-disk'] !== undefined ||
       flags['js-memory'] !== undefined
-    const asks = !isGiven && shouldAsk('optional')
+    const asks = !isGiven && canAsk()
     const jetstream = asks ? await askYes('Allow JetStream?', '--defaults') : flags.jetstream
     const claims = {iss: '', sub: '', nats: {type: 'account' as const, limits: UNLIMITED}}
     applyAccountFlags(claims, {...flags, jetstream})

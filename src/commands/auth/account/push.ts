@@ -7,16 +7,18 @@ import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {setKey} from '#core/base/objects.ts'
 import {confirmationFlags, examples, Flags} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
+import {needsYesForSideEffects} from '#core/output/prompt/questions.ts'
 import {describeDifferences} from '#topics/auth/differences.ts'
 import {ResolverCommand} from '#topics/auth/resolver/command.ts'
+import {findLostStreams} from '#topics/auth/resolver/lost-streams.ts'
 import {
-  choosePushQuestion,
   describePushChanges,
   describeTakenBack,
   findTrustedKeys,
   isNewer,
   listDistrusting,
   markUntrustedSigner,
+  mayUndoChanges,
   type TrustedKeys,
 } from '#topics/auth/resolver/push-review.ts'
 import {
@@ -60,7 +62,7 @@ export default class AuthAccountPush extends ResolverCommand {
   readonly impact = 'writes'
   static override summary = 'Push an account to the servers'
   static override description =
-    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version, and signs the account again if the servers require that. --all does not sign an account again if that would undo a revocation. If the account was not edited here from the version on the servers, it shows what it replaces, and asks in a terminal. The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
+    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Needs a confirmation to overwrite a newer version, or if the new limits delete or hide streams. It signs the account again if the servers require that. --all does not sign an account again if that would undo a revocation. If the account was not edited here from the version on the servers, it shows what it replaces. The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
   static override examples = examples('SHOP --context ACME-sys', '--all --force --context ACME-sys')
   static override args = {account: accountArg}
   static override flags = {
@@ -105,19 +107,42 @@ export default class AuthAccountPush extends ResolverCommand {
   /** Pushes the account even if the servers already have this version. */
   private async pushSingle(target: Target, account: Account, flags: PushFlags) {
     const serverVersion = await lookUp(target, account.claims.sub)
-    if (isOnServers(serverVersion)) await this.confirmReplacement(account, serverVersion, flags)
+    const losesStreams = await this.warnOfLostStreams(account, serverVersion)
+    const hasAsked =
+      isOnServers(serverVersion) && (await this.confirmReplacement(account, serverVersion, flags))
+    if (losesStreams && !hasAsked && needsYesForSideEffects()) {
+      await this.changes.confirm(`Really push account ${account.name}?`, flags)
+    }
 
     const result = await this.pushAndReport(target, account, serverVersion, flags)
     checkAccepted([result], result)
     return result
   }
 
-  /** Asks before replacing a newer version, or a different one that the account is not based on. */
+  /** @returns whether the push deletes or hides streams */
+  private async warnOfLostStreams(account: Account, serverVersion: VersionOnServers) {
+    const {warnings, unchecked} = await findLostStreams(
+      await this.servers(),
+      account,
+      serverVersion,
+    )
+    for (const warning of warnings) this.warn(warning)
+    if (unchecked) {
+      this.inform(`not checked: whether account ${account.name} loses streams: ${unchecked}`)
+    }
+    return warnings.length > 0
+  }
+
+  /**
+   * Asks before replacing a newer version, or a different one that the account is not based on.
+   *
+   * @returns whether it has asked
+   */
   private async confirmReplacement(
     account: Account,
     serverVersion: ResolvedAccount,
     flags: PushFlags,
-  ) {
+  ): Promise<boolean> {
     const warnings = describeTakenBack(account, serverVersion)
     for (const warning of warnings) this.warn(warning)
     if (warnings.length > 0) {
@@ -126,17 +151,16 @@ export default class AuthAccountPush extends ResolverCommand {
     }
 
     if (isNewer(serverVersion, account)) {
-      await this.changes.confirm(
+      return this.changes.confirm(
         `Replace a newer version of account ${account.name}, issued at ${shownTime(serverVersion.claims.iat)}?`,
         flags,
       )
-    } else if (warnings.length > 0) {
-      // A script is only warned: its own changes look the same if nsc or git brought them.
-      const question = `Replace the servers' version of account ${account.name}?`
-      await this.changes.confirm(question, flags, {
-        kind: choosePushQuestion(account, serverVersion),
-      })
     }
+    if (warnings.length === 0 || !mayUndoChanges(account, serverVersion)) return false
+
+    // A script is only warned: its own changes look the same if nsc or git brought them.
+    const question = `Replace the servers' version of account ${account.name}?`
+    return this.changes.confirm(question, flags, {kind: 'optional'})
   }
 
   /** Shows how accounts differ on the servers. Unless it is a dry run, it asks and pushes them. */
@@ -178,6 +202,7 @@ export default class AuthAccountPush extends ResolverCommand {
       if (isOnServers(serverVersion)) {
         for (const warning of describeTakenBack(account, serverVersion)) this.warn(warning)
       }
+      await this.warnOfLostStreams(account, serverVersion)
     }
     return {differences, differing}
   }

@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {chooseOperator, selectOperator} from '#topics/auth/store/select.ts'
 import {listOperators} from '#topics/auth/store/store.ts'
 
@@ -16,7 +16,7 @@ export default class AuthOperatorSelect extends NatsCommand {
   async run() {
     const {args} = await this.parse(AuthOperatorSelect)
     const names = listOperators().map(({name}) => name)
-    const choose = args.name === undefined && names.length > 1 && shouldAsk('optional')
+    const choose = args.name === undefined && names.length > 1 && canAsk()
 
     const {name} = await chooseOperator(
       this.reporter,

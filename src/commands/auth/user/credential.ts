@@ -51,7 +51,7 @@ export default class AuthUserCredential extends NatsCommand {
     const replaced = flags.force ? args.file : undefined
     const hasExpiry = expire !== undefined
     const replacements = listReplacedCredentials(chosen, replaced, {hasExpiry})
-    await this.changes.confirmReplacements(replacements, flags)
+    for (const replacement of replacements) await this.changes.showReplacement(replacement)
 
     // The user is signed again if the account no longer has the key that signed it.
     const user = await changeUser(this.reporter, chosen, () => {})

@@ -34,7 +34,8 @@ export default class AuthUserEdit extends NatsCommand {
     tags: tagFlag('Tag to add'),
     'no-tags': tagFlag('Tag to remove'),
     credential: textFlag('FILE', 'Write a credentials file, replacing an existing one'),
-    force,
+    // There is nothing to confirm, because --credential says that it replaces the file.
+    force: {...force, hidden: true},
   })
 
   async run() {
@@ -50,7 +51,7 @@ export default class AuthUserEdit extends NatsCommand {
     }
 
     const replacements = listReplacedCredentials(user, flags.credential)
-    await this.changes.confirmReplacements(replacements, flags)
+    for (const replacement of replacements) await this.changes.showReplacement(replacement)
 
     const changed = await changeUser(
       this.reporter,

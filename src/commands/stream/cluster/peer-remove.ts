@@ -12,7 +12,7 @@ import {listServers} from '#core/jetstream/cluster/move/peers.ts'
 import {forecastRemovedReplica, type ReplicaForecast} from '#core/jetstream/loss/replicas.ts'
 import {counted} from '#core/output/human.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 
 type Removed = Partial<LossRecord> & {
   stream: string
@@ -25,7 +25,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Move a stream replica off a server'
   static override description =
-    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. Needs --force unless another server is the leader or has a current replica, because the only complete copy is not moved but lost. That is not checked if you may not read the stream. With nats-server 2.15, prefer `nats stream cluster evacuate`, which copies the replica before it removes it.'
+    'The cluster moves the replica to another server if one is available. Asks for confirmation in a terminal. A script needs --yes if this deletes messages or the position of a consumer. Needs --force unless another server is the leader or has a current replica, because the only complete copy is not moved but lost. That is not checked if you may not read the stream. With nats-server 2.15, prefer `nats stream cluster evacuate`, which copies the replica before it removes it.'
   static override aliases = ['stream:cluster:pr']
   static override examples = examples('ORDERS east-2')
   static override args = {
@@ -68,6 +68,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       question: `Really remove peer ${peer} from Stream ${stream}?`,
       forecasts: [forecast],
       asks: 'optional',
+      flag: '--yes or --force',
       result,
     }
 
@@ -105,7 +106,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   }
 
   private async pickPeer(stream: string): Promise<string> {
-    if (!shouldAsk('required')) {
+    if (!canAsk()) {
       throw new MissingArgument(
         'missing argument PEER',
         'pass the name of the server that holds the replica',

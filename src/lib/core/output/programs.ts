@@ -10,7 +10,7 @@ import {waitForReaders} from '#core/os/pipe-queue.ts'
 import {defaultEditor, isWindows, shellCommand} from '#core/os/platform.ts'
 import {IGNORES_HANGUP, waitForOwnSignal} from '#core/os/signals.ts'
 import {askYes} from './prompt/ask.ts'
-import {shouldAsk} from './prompt/questions.ts'
+import {canAsk} from './prompt/questions.ts'
 import {writeStderr} from './stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal} from './terminal.ts'
 
@@ -78,7 +78,7 @@ export async function editText<T, R>(
 }
 
 async function wantsAnotherTry(fault: string): Promise<boolean> {
-  if (!shouldAsk('optional', {needsStderr: true})) return false
+  if (!canAsk({needsStderr: true})) return false
   writeStderr(`${fault}\n`)
   return askYes('Edit again?', 'EDITOR', true)
 }

@@ -2,7 +2,7 @@ import {CliError, ExitCode, MissingArgument, NotFoundError} from '#core/base/err
 import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
 import type {RaftGroup} from '#core/jetstream/cluster/step-down.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {ServerResponse} from './answer.ts'
 import {fitToModel} from './conform.ts'
 import {collectAnswers, type Servers} from './servers.ts'
@@ -87,7 +87,7 @@ export async function pickMember(
   const members = [{name: group.leader, peer: group.peer}, ...group.replicas]
   const names = members.map(({name}) => name)
   const hint = `its servers are ${names.join(', ')}`
-  if (given === undefined && !shouldAsk('required')) {
+  if (given === undefined && !canAsk()) {
     throw new MissingArgument('missing argument SERVER', hint)
   }
 

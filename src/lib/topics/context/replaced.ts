@@ -20,6 +20,24 @@ export function listReplaced(
     .map((key) => ({name: key, old: show(before, key), new: show(after, key)}))
 }
 
+const SERVER_AND_LOGIN: (keyof Context)[] = [
+  'url',
+  'user',
+  'password',
+  'token',
+  'creds',
+  'nsc',
+  'nkey',
+  'user_jwt',
+  'user_seed',
+  'cert',
+  'key',
+]
+
+/** The keys of the server and the login that were set, and get another value. */
+export const listReplacedServerAndLogin = (before: Context, after: Context): string[] =>
+  SERVER_AND_LOGIN.filter((key) => before[key] && before[key] !== after[key])
+
 function show(context: Context, key: keyof Context): string {
   const isToken = key === 'user' && context.user && !context.password
   return isToken ? MASK : String(maskedValue(key, context[key]))

@@ -6,7 +6,7 @@ import {access} from 'node:fs/promises'
 import {UsageError} from '#core/base/errors.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
 import {askChoice, askText} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 type PlannedServer = {name: string; host: string; port: number}
@@ -99,7 +99,7 @@ export async function chooseStoredOperator(
   const suggested = names.find((name) => name === selectedOperator()) ?? names[0]
   if (suggested === undefined) return undefined
 
-  if (flags.force || !shouldAsk('optional', {needsStderr: true})) {
+  if (flags.force || !canAsk({needsStderr: true})) {
     reporter.notice(
       `Creating a new operator; to use the one in the store, give --operator ${quoteForShell(suggested)}`,
     )

@@ -14,7 +14,7 @@ import {
   withVariable,
 } from '#core/flags/flags.ts'
 import {makeFolder} from '#core/os/files.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {startCluster} from './cluster.ts'
 import {isolateEnvironment} from './environment.ts'
@@ -143,7 +143,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     if (found) return found
 
     if (!(flags.install ?? process.env.NATS_SERVER_INSTALL === '1')) {
-      if (!shouldAsk('required')) {
+      if (!canAsk()) {
         throw new UsageError(
           `no nats-server found in PATH or ${cacheFolder()}`,
           'install it with --install, NATS_SERVER_INSTALL=1 or `nats server install`, ' +

@@ -3,7 +3,7 @@ import type {Integer} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {parseCount} from '#core/base/units.ts'
 import {Args, Flags} from '#core/flags/flags.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {JetStreamApi} from './api.ts'
 import {ifOnline} from './api-error.ts'
 import {checkName, isSystemStream} from './name.ts'
@@ -106,8 +106,7 @@ async function checkOrPromptForName(
     return {name, infoResponse}
   }
 
-  // A `required` question needs only a terminal, and is also asked if CI is set.
-  if (!select || !shouldAsk('required')) {
+  if (!select || !canAsk()) {
     throw new MissingArgument(
       `missing argument ${kind.toUpperCase()}`,
       `pass a ${kind} name; \`nats ${kind} ls\` lists them`,

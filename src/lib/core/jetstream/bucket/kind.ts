@@ -12,7 +12,7 @@ import {CONCURRENCY} from '#core/base/limits.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {confirmationFlags, Flags} from '#core/flags/flags.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {findFailedRequest, type JetStreamApi} from '../api/api.ts'
 import {isNotFound} from '../api/api-error.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
@@ -142,7 +142,7 @@ export async function pickBucket(
   name: string | undefined,
 ): Promise<string> {
   if (name !== undefined) return name
-  if (!shouldAsk('required')) {
+  if (!canAsk()) {
     throw new MissingArgument(
       'no bucket given',
       `name the bucket; \`nats ${kind.topic} ls\` lists them`,

@@ -230,7 +230,7 @@ export const adviseOnExistingConsumer = (
 
 /**
  * Creating a consumer that exists replaces its whole configuration. This lists the replaced
- * settings for a warning. `isNamed` marks those that the user gave, which need no confirmation.
+ * settings for a warning. `isNamed` marks those that the user gave, which need no hint.
  */
 export function toReplacement(
   api: JetStreamApi,

@@ -4,7 +4,7 @@ import {followsGoClient} from '#core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {dryRunFlag, Flags, force, globalFlags, textFlag} from '#core/flags/flags.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {
@@ -51,9 +51,7 @@ export function wantsEditor(given: Set<string>, interactive?: boolean): boolean 
   const nonSettingFlags = ['all', 'force', ...Object.keys(globalFlags)]
   return (
     interactive ??
-    (shouldAsk('optional') &&
-      isOutputTerminal() &&
-      [...given].every((name) => nonSettingFlags.includes(name)))
+    (canAsk() && isOutputTerminal() && [...given].every((name) => nonSettingFlags.includes(name)))
   )
 }
 

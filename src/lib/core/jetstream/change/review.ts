@@ -61,7 +61,7 @@ async function warnAndCheckDryRun(api: JetStreamApi, plan: Plan, flags: LossFlag
 }
 
 /**
- * Prints the warnings, and asks only about a loss or a replacement. A dry run ends here.
+ * Prints the warnings, and asks only about a loss. A dry run ends here.
  *
  * @throws what the server would refuse in a dry run; as Changes.confirmLossIfAny
  */

@@ -44,7 +44,8 @@ export async function estimateConsumerLoss(
 ): Promise<Loss> {
   switch (operation.action) {
     case 'create':
-      return isTemporaryConsumer(operation.after) ? estimateTemporaryConsumer(api, stream) : NO_LOSS
+      if (!isTemporaryConsumer(operation.after)) return NO_LOSS
+      return {...(await estimateTemporaryConsumer(api, stream)), isDelayed: true}
     case 'update':
       return estimateUpdate(api, operation, stream)
     case 'reset': {

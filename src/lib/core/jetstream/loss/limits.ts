@@ -7,6 +7,7 @@ import {
   lossOfExactly,
   lossOfInactiveConsumers,
   mergeLosses,
+  NO_LOSS,
 } from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
@@ -60,7 +61,7 @@ export async function estimateNewLimits(
   }
 
   if (isLower(after.max_age, config.max_age)) {
-    found.push(lossOfAtMost(await countExpiring(api, info, after.max_age), 'older messages'))
+    found.push(await estimateExpiring(api, info, after.max_age))
   }
 
   if (after.retention === 'interest' && config.retention !== 'interest') {
@@ -115,17 +116,17 @@ async function countAboveLimit(
 }
 
 /**
- * The number of messages that expire now or soon. Counts sequences, so it can include deleted
- * messages.
+ * The messages that expire now or soon. Counts sequences, so it can include deleted messages.
  */
-async function countExpiring(
+async function estimateExpiring(
   api: JetStreamApi,
   {config, state, ts}: StreamInfo,
   maxAge: Integer,
-): Promise<Integer> {
-  const now = serverClock({ts})
-  const oldest = now + EXPIRING_SOON - Number(maxAge) / 1e6
-  if (Date.parse(state.first_ts ?? '') >= oldest) return 0
+): Promise<Loss> {
+  const expiredBefore = serverClock({ts}) - Number(maxAge) / 1e6
+  const oldest = expiredBefore + EXPIRING_SOON
+  const firstTime = Date.parse(state.first_ts ?? '')
+  if (firstTime >= oldest) return NO_LOSS
 
   // The first message to keep is between these sequences.
   let from = state.first_seq
@@ -137,5 +138,6 @@ async function countExpiring(
     else to = middle
   }
 
-  return minInteger(minus(from, state.first_seq), state.messages)
+  const count = minInteger(minus(from, state.first_seq), state.messages)
+  return {...lossOfAtMost(count, 'older messages'), isDelayed: firstTime > expiredBefore}
 }

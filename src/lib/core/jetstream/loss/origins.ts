@@ -138,7 +138,7 @@ async function estimateAddedOrigin(
   if (origin.config.retention === 'workqueue') {
     return lossOfAtMost(origin.state.messages, `messages from work queue ${name}`)
   }
-  return estimateEndOfConsumer(originApi, origin, name)
+  return {...(await estimateEndOfConsumer(originApi, origin, name)), isDelayed: true}
 }
 
 /** A stream with retention `interest` deletes what it kept only for the copy. */

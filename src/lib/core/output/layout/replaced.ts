@@ -5,7 +5,7 @@ export type ReplacedSetting = {
   name: string
   old?: string
   new?: string
-  /** Whether the user gave the new value, so that it needs no confirmation. */
+  /** Whether the user gave the new value, so that it needs no hint. */
   isNamed?: boolean
 }
 
@@ -29,13 +29,10 @@ export function describeSetting({name, old, new: fresh}: ReplacedSetting): strin
   return `${name}: ${show(old)} → ${show(fresh)}`
 }
 
-export const hasUnnamed = ({settings}: Replacement): boolean =>
-  settings.some(({isNamed}) => !isNamed)
-
 export function describeReplacement(replacement: Replacement): string {
   const {title, settings, hint, obstacle} = replacement
   const lines = settings.map(describeSetting)
   if (obstacle) lines.push(obstacle)
-  else if (hint && hasUnnamed(replacement)) lines.push(hint)
+  else if (hint && settings.some(({isNamed}) => !isNamed)) lines.push(hint)
   return [`this replaces settings of ${title}:`, ...lines].join('\n  ')
 }

@@ -7,7 +7,7 @@ import {formatNumber} from '../human.ts'
 import {sanitize} from '../sanitize.ts'
 import {writeStderr} from '../stdout.ts'
 import type {PromptOutput} from './prompt-output.ts'
-import {describeSkipping, shouldAsk} from './questions.ts'
+import {canAsk, describeNoTerminal} from './questions.ts'
 
 /** Runs a prompt of inquirer: `ask` must pass on the context that it gets. */
 export async function prompt<T>(
@@ -31,11 +31,14 @@ export const KEYS_NOTICE = 'Press ENTER for the default, ? for help\n'
 /** Returns the error for an invalid answer, and undefined for a valid one. */
 export type AnswerCheck = (answer: string) => string | undefined
 
+const describeCannotPrompt = (what: string): string =>
+  `${describeNoTerminal().replace(/^Not/, 'not')}: cannot prompt for ${what}`
+
 /** @throws UsageError that names the flag to use instead */
 function refuseWithoutTerminal(question: string, flag: string): void {
-  if (shouldAsk('required')) return
+  if (canAsk()) return
   throw new UsageError(
-    `not a terminal: cannot prompt for "${question}"`,
+    describeCannotPrompt(`"${question}"`),
     flag === '--force' ? 'pass --force to skip the confirmation' : `pass ${flag} instead`,
   )
 }
@@ -47,11 +50,8 @@ function refuseWithoutTerminal(question: string, flag: string): void {
  * @param ErrorClass pass `MissingArgument` to add the usage line to the error
  */
 export function refuseMissingWithoutTerminal(missing: string[], ErrorClass = UsageError): void {
-  if (missing.length === 0 || shouldAsk('required')) return
-  throw new ErrorClass(
-    `not a terminal: cannot prompt for ${missing.join(', ')}`,
-    `pass ${missing.join(' and ')}`,
-  )
+  if (missing.length === 0 || canAsk()) return
+  throw new ErrorClass(describeCannotPrompt(missing.join(', ')), `pass ${missing.join(' and ')}`)
 }
 
 /**
@@ -60,7 +60,7 @@ export function refuseMissingWithoutTerminal(missing: string[], ErrorClass = Usa
  * @param consequence a sentence on why that matters; if it is empty, so is the notice
  */
 export const describeDefaults = (consequence: string): string =>
-  consequence && `${describeSkipping()}, so missing settings get their defaults. ${consequence}`
+  consequence && `${describeNoTerminal()}, so missing settings get their defaults. ${consequence}`
 
 /**
  * Lists the defaults that cannot be changed later, for `describeDefaults`. Empty if there are none.

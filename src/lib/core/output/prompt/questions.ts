@@ -1,21 +1,29 @@
 // The one place that decides whether a question is asked. Scripts can have a terminal too.
+import {followsGoClient} from '#core/base/compat.ts'
 import {isErrorTerminal, isInputTerminal} from '../terminal.ts'
 
 /**
- * - `required`: without an answer, the command fails.
- * - `optional`: without a terminal, and in CI, the command continues without asking.
- * - `timed`: like `optional`, for command lines that an earlier release ran without a question. It
- *   is also skipped if stderr is redirected, and the command continues if nobody presses a key.
+ * - `required`: it needs an answer. If the user cannot be asked, the command fails.
+ * - `optional`: only a terminal asks. If the user cannot be asked, the command continues.
  */
-export type QuestionKind = 'required' | 'optional' | 'timed'
+export type QuestionKind = 'required' | 'optional'
 
-/** @param options.needsStderr whether a redirected stderr counts as having no terminal */
-export function shouldAsk(kind: QuestionKind, {needsStderr = kind === 'timed'} = {}): boolean {
-  if (kind !== 'required' && isCi()) return false
-  return isInputTerminal() && (!needsStderr || isErrorTerminal())
+/**
+ * Whether stdin is a terminal, and CI is not set.
+ *
+ * @param options.needsStderr whether a redirected stderr counts as having no terminal
+ */
+export function canAsk({needsStderr = false} = {}): boolean {
+  return !isCi() && isInputTerminal() && (!needsStderr || isErrorTerminal())
 }
 
 const isCi = (): boolean => !/^(|0|false)$/i.test(process.env.CI ?? '')
 
-/** Why an optional question was not asked. */
-export const describeSkipping = (): string => (isInputTerminal() ? 'CI is set' : 'Not a terminal')
+/** Why a question cannot be asked, as the start of a sentence. */
+export const describeNoTerminal = (): string => (isInputTerminal() ? 'CI is set' : 'Not a terminal')
+
+/**
+ * Whether a change that destroys something as a side effect needs a yes. The Go client does not
+ * ask, and lacks the flag that answers. So with NATS_COMPAT=go there is only the warning.
+ */
+export const needsYesForSideEffects = (): boolean => !followsGoClient()

@@ -245,17 +245,48 @@ const CHECKED_AT_START = [
   'js-memory-stream',
 ] as const
 
+/** The limits that decide which size a stream may have. */
+export const STREAM_SIZE_FIELDS = [
+  'max_bytes_required',
+  'disk_max_stream_bytes',
+  'mem_max_stream_bytes',
+] as const
+
+/** The limits for streams with this many replicas; undefined if the account may have none. */
+export function findTierLimits(
+  limits: AccountLimits,
+  replicas: number,
+): JetStreamLimits | undefined {
+  if (limits.mem_storage || limits.disk_storage) return limits
+  return limits.tiered_limits?.[`R${replicas}`]
+}
+
+/** Whether one of the fields allows less in some tier. So does a tier that is removed. */
+export function isTighter(
+  before: AccountLimits,
+  after: AccountLimits,
+  fields: readonly (keyof JetStreamLimits)[],
+): boolean {
+  const toLimit = (value: unknown) => (Number(value) > 0 ? Number(value) : Infinity)
+  return [1, 2, 3, 4, 5].some((replicas) => {
+    const old = findTierLimits(before, replicas)
+    const fresh = findTierLimits(after, replicas)
+    return old && (!fresh || fields.some((field) => toLimit(fresh[field]) < toLimit(old[field])))
+  })
+}
+
 /** The warning about what new limits do to existing streams and consumers, if anything. */
 export function describeTighterLimits(before: AccountLimits = {}, after: AccountLimits = {}) {
   if (!hasJetStream(before)) return undefined
   if (!hasJetStream(after)) return 'a push without JetStream deletes all its memory streams'
 
-  const toLimit = (value: unknown) => (Number(value) > 0 ? Number(value) : Infinity)
-  const isTighter = (field: keyof JetStreamLimits) =>
-    Object.entries(before.tiered_limits ?? {all: before}).some(
-      ([tier, old]) => toLimit((after.tiered_limits?.[tier] ?? after)[field]) < toLimit(old[field]),
-    )
-  const flags = CHECKED_AT_START.filter((flag) => isTighter(JETSTREAM_FIELDS[flag]))
+  if (isTighter(before, after, [])) {
+    return 'after the next restart of a server, existing streams without a tier are "not found"; edit them before you push'
+  }
+
+  const flags = CHECKED_AT_START.filter((flag) =>
+    isTighter(before, after, [JETSTREAM_FIELDS[flag]]),
+  )
   if (flags.length === 0) return undefined
   return `after the next restart of a server, existing streams and consumers that violate --${flags.join(' or --')} are "not found"; edit them before you push`
 }

@@ -1,6 +1,5 @@
 import {isDenied} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
-import type {QuestionKind} from '#core/output/prompt/questions.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
@@ -55,11 +54,11 @@ export function describeTakenBack(account: Account, onServers: ResolvedAccount):
 }
 
 /**
- * How to ask about those warnings. Deployment scripts push versions that came from nsc or git, so
- * the question must not wait for an answer if such a version grants no new access.
+ * Whether a terminal asks about those warnings. Deployment scripts push versions that came from nsc
+ * or git, so there is no question if such a version grants no new access.
  */
-export const choosePushQuestion = (account: Account, onServers: ResolvedAccount): QuestionKind =>
-  isEditedHere(account) || listGains(account, onServers).length > 0 ? 'optional' : 'timed'
+export const mayUndoChanges = (account: Account, onServers: ResolvedAccount): boolean =>
+  isEditedHere(account) || listGains(account, onServers).length > 0
 
 const listGains = (account: Account, onServers: ResolvedAccount): string[] =>
   describeGains(compareAccess({before: {...account, ...onServers}, after: account}))

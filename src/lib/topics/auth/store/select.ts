@@ -7,7 +7,7 @@ import {Args, textFlag} from '#core/flags/flags.ts'
 import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
 import {configFolder} from '#core/os/platform.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Role} from '../jwt/claims.ts'
 import {kindOfKey} from '../jwt/nkeys.ts'
@@ -108,7 +108,7 @@ const findEntity = <T extends Named>(items: T[], wanted: string, noun: string, h
  */
 async function pick<T extends Named>(items: T[], type: string, hint = 'give its name'): Promise<T> {
   const names = items.map(({name}) => name)
-  if (!shouldAsk('required', {needsStderr: true})) {
+  if (!canAsk({needsStderr: true})) {
     throw new UsageError(`several ${type}s exist: ${names.join(', ')}`, hint)
   }
   return findEntity(items, await pickName(`Which ${type}?`, names), type)

@@ -10,6 +10,7 @@ import {
   type LossFlags,
   reportForecasts,
 } from '#core/jetstream/api/destructive/announcement.ts'
+import {needsYesForSideEffects} from '#core/output/prompt/questions.ts'
 import {type Notice, toWarning} from '#core/output/reporter.ts'
 import {beforeEnd} from '#core/output/stdout.ts'
 import {planCopies} from '../plan/copies.ts'
@@ -94,21 +95,23 @@ export abstract class RestoreCommand extends NatsCommand {
     plans: RestorePlan[],
     flags: LossFlags,
   ): Promise<Announcement> {
-    const forecasts = plans.flatMap((plan) => plan.forecasts)
+    const expected = plans.map((plan) => plan.leftOut)
+    const forecasts = plans.map((plan) => plan.originLoss)
     if (flags['dry-run']) for (const plan of plans) this.log(renderRestorePlan(plan))
 
     const refusal = plans.find((plan) => plan.refusal)?.refusal
     if (refusal && !flags.force) {
-      reportForecasts(forecasts, this.reporter)
+      reportForecasts([...expected, ...forecasts], this.reporter)
       throw refusal
     }
 
     for (const {backup, notices} of plans) {
       for (const text of notices) this.inform(`Stream ${backup.config.name}: ${text}`)
     }
-    // Duplicates are no loss, so they need a question of their own, which must not block scripts.
-    const asks = plans.some(({causesDuplicates}) => causesDuplicates) ? 'timed' : undefined
-    return this.changes.confirmLossIfAny({effect, forecasts, asks}, flags)
+    // Duplicates are no loss, but they cannot be undone either.
+    const causesDuplicates = plans.some((plan) => plan.causesDuplicates)
+    const asks = causesDuplicates && needsYesForSideEffects() ? 'required' : undefined
+    return this.changes.confirmLossIfAny({effect, expected, forecasts, asks}, flags)
   }
 }
 

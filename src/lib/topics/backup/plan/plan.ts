@@ -74,8 +74,10 @@ export type RestorePlan = {
   gaps: Integer
   /** The sources in the same account. */
   sources: SourcePosition[]
-  /** The losses and warnings that the user sees before the restore. */
-  forecasts: Forecast[]
+  /** The messages of the backup that the stream will lack, and the warnings about the restore. */
+  leftOut: Forecast
+  /** What the origins of its mirror or sources lose. */
+  originLoss: Forecast
   /** What is printed as information, and not as a warning. */
   notices: string[]
   /** Whether an existing stream will copy its messages a second time. */
@@ -165,7 +167,7 @@ export async function planRestore(
   const {loss, descriptions} = await findLoss(api, backup, savedConfig, knownContents)
   const {warnings, causesDuplicates} = await describeFollowers(api, backup, streams ?? [], isNew)
   const {dropped} = contents
-  const restoreForecast: Forecast = {
+  const leftOut: Forecast = {
     title: `Stream ${config.name}`,
     stream: config.name,
     loss: {...loss, unchecked: describeUnchecked(config, options, knownContents)},
@@ -188,7 +190,8 @@ export async function planRestore(
     notices: [...describeExternalSources(config), ...sent.notices],
     causesDuplicates,
     sources: [...contents.sources.values()],
-    forecasts: [restoreForecast, await forecastNewStream(api, restoreForecast.title, config)],
+    leftOut,
+    originLoss: await forecastNewStream(api, leftOut.title, config),
     refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
   }
 }

@@ -16,7 +16,7 @@ import {
   checkWith,
   refuseMissingWithoutTerminal,
 } from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {countBackoffSteps, defaultConsumerConfig, type Place} from './build.ts'
 import {type ConsumerOptions, consumerFlags} from './flags.ts'
@@ -83,7 +83,7 @@ const choices = <T extends string>(...values: T[]) => values.map((value) => ({na
  * --max-deliver, which depends on the backoff.
  */
 const QUESTIONS: Question[] = [
-  {option: 'target', when: ({pull}) => !pull && shouldAsk('optional'), ask: askTarget},
+  {option: 'target', when: ({pull}) => !pull && canAsk(), ask: askTarget},
   {
     option: 'deliver-group',
     when: isPush,
@@ -177,7 +177,7 @@ export function checkBeforePrompts(
   reporter: Reporter,
 ): void {
   // Without one of these flags, a prompt can still decide between push and pull.
-  const isModeKnown = options.pull || options.target || !shouldAsk('optional')
+  const isModeKnown = options.pull || options.target || !canAsk()
   if (isModeKnown) dropModeFlags({}, options, reporter)
   const missing = [
     ...(stream || isDraft ? [] : ['STREAM']),

@@ -11,7 +11,7 @@ import {durationFlags, equivalentCommand} from '#core/jetstream/config/command-l
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {INDIRECT_FLAGS} from '#core/jetstream/config/indirect-flags.ts'
 import {describeDefaults, describeFixed, KEYS_NOTICE} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {writeStderr} from '#core/output/stdout.ts'
 import {applyOptions, buildConsumer, defaultConsumerConfig, type Place, withName} from './build.ts'
@@ -42,7 +42,7 @@ export async function consumerFromFlags(
   reporter: Reporter,
 ): Promise<NewConsumer> {
   const hasOpenQuestions = listOpenQuestions(flags, givenFlags).length > 0
-  const asks = hasOpenQuestions && shouldAsk('optional')
+  const asks = hasOpenQuestions && canAsk()
   const assumesDefaults = hasOpenQuestions && !asks
   const asksName = consumer === undefined && !flags.ephemeral
   if (asks || asksName) writeStderr(KEYS_NOTICE)

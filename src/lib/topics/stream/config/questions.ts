@@ -25,7 +25,7 @@ import {
   KEYS_NOTICE,
   refuseMissingWithoutTerminal,
 } from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import {writeStderr} from '#core/output/stdout.ts'
 import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
 import {proposeSize, proposeWindow} from './proposals.ts'
@@ -199,7 +199,7 @@ export async function askStream(
 ): Promise<{name: string; options: StreamOptions; asked: boolean; assumesDefaults?: boolean}> {
   const isOpen = ({option, when}: Question, options: StreamOptions) =>
     options[option] === undefined && when?.(options) !== false
-  const asksAll = !defaults && shouldAsk('optional')
+  const asksAll = !defaults && canAsk()
   // The subjects have no default, so that question is never skipped.
   const isSkipped = ({option}: Question) => !asksAll && option !== 'subjects'
   const questions = listQuestions(connect)

@@ -17,6 +17,8 @@ export type Loss = {
    * `positions` are deleted for being inactive.
    */
   later?: Integer
+  /** Nothing is deleted at once: the messages expire soon, or a consumer must become inactive. */
+  isDelayed?: boolean
   /** The streams that lose messages although the request is about another one. */
   otherStreams?: string[]
   /** What could not be found out: `whether JOBS is a work queue`. */
@@ -26,6 +28,8 @@ export type Loss = {
 export const NO_LOSS: Loss = {messages: 0, positions: 0}
 
 export const isLoss = ({messages, positions}: Loss): boolean => messages > 0 || positions > 0
+
+export const isImmediateLoss = (loss: Loss): boolean => isLoss(loss) && !loss.isDelayed
 
 export const lossOfExactly = (messages: Integer): Loss => ({messages, positions: 0})
 
@@ -37,6 +41,7 @@ export const lossOfInactiveConsumers = (consumers: number, {config, state}: Stre
   messages: 0,
   positions: consumers,
   later: consumers > 0 && config.retention === 'interest' ? state.messages : undefined,
+  isDelayed: true,
 })
 
 /** Adds losses that have no message in common. Of `later`, only the first value is kept. */
@@ -53,6 +58,7 @@ export function addLosses(losses: Loss[]): Loss {
     estimated: isEstimated ? [...descriptions].join(' and ') : undefined,
     positions: losses.reduce((sum, {positions}) => sum + positions, 0),
     later: losses.find((loss) => loss.later !== undefined)?.later,
+    isDelayed: !losses.some(isImmediateLoss),
     otherStreams: otherStreams.size > 0 ? [...otherStreams] : undefined,
     unchecked: unchecked.length > 0 ? unchecked.join(', and ') : undefined,
   }

@@ -1,6 +1,6 @@
 import {CliError, MissingArgument, NotFoundError} from '#core/base/errors.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
-import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {canAsk} from '#core/output/prompt/questions.ts'
 import type {ClusterInfo} from '../../api/cluster.ts'
 import {listFollowers} from '../cluster-info.ts'
 import {toServerHash} from '../hash.ts'
@@ -37,7 +37,7 @@ export async function pickPeer(
   const names = listServers(cluster)
   const hint = `its servers are ${names.join(', ')}`
   if (given === undefined) {
-    if (!shouldAsk('required')) throw new MissingArgument('missing argument PEER', hint)
+    if (!canAsk()) throw new MissingArgument('missing argument PEER', hint)
     return pickName('Select a Peer', names)
   }
 

@@ -1,7 +1,8 @@
 // Before benchmarks run, the user must learn which data they delete. Two cases are told apart:
 // - An own stream is meant for benchmarks (`isOwnStream`), by its description or its default name.
 //   Purging it is only reported.
-// - Any other stream is foreign. Its losses get a warning, and purging it needs a confirmation.
+// - Any other stream is foreign. Its losses get a warning. Purging it needs a yes, and so does a
+//   loss in one that the benchmark does not name.
 
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
@@ -16,6 +17,7 @@ import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/stre
 import {KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import type {Routes} from '#core/jetstream/loss/routes.ts'
 import {counted} from '#core/output/human.ts'
+import {needsYesForSideEffects} from '#core/output/prompt/questions.ts'
 import {type Notice, toWarning} from '#core/output/reporter.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {findUnchangeableSetting, isCreatedByBenchmark, isOwnStream} from '../../setup/own-stream.ts'
@@ -60,8 +62,9 @@ export async function forecastBenchmarks(
 
   const allPurges = effects.flatMap(({purge}) => purge ?? [])
   const purges = [...new Map(allPurges.map((purge) => [purge.title, purge])).values()]
-  const foreignPurges = purges.filter(({config}) => !isOwnStream(config))
-  const ownPurges = purges.filter(({config, state}) => isOwnStream(config) && state.messages > 0)
+  const nonEmptyPurges = purges.filter(({state}) => state.messages > 0)
+  const foreignPurges = nonEmptyPurges.filter(({config}) => !isOwnStream(config))
+  const ownPurges = nonEmptyPurges.filter(({config}) => isOwnStream(config))
   const createdAgain = effects.flatMap((effect) => effect.createdAgain ?? [])
   const ownLosses = [...createdAgain, ...ownPurges].map(forecastPurge)
 
@@ -72,25 +75,26 @@ export async function forecastBenchmarks(
     ...foreignPurges.map(forecastPurge),
     ...clientLosses.filter((forecast) => !isAboutPurgedStream(forecast)),
   ]
+  const named = plans.flatMap((plan) => findStreamName(plan) ?? [])
+  const namedLosses = losses.filter(({stream}) => named.includes(stream))
   const lossPlan: LossPlan = {
     effect: 'run the benchmark',
-    streams: plans.flatMap((plan) => findStreamName(plan) ?? []),
-    forecasts: isDryRun ? [...losses, ...listDistinctLosses(ownLosses)] : losses,
+    streams: named,
+    expected: isDryRun ? [...namedLosses, ...listDistinctLosses(ownLosses)] : namedLosses,
+    forecasts: losses.filter(({stream}) => !named.includes(stream)),
   }
 
-  const writes = effects.flatMap(({unintendedWrites}) => unintendedWrites)
   if (foreignPurges.length > 0) {
     lossPlan.asks = 'required'
     lossPlan.question = `Purge ${foreignPurges.map(({title}) => title).join(' and ')}, which was not created by a benchmark?`
-  } else if (writes.some(({isForeign}) => isForeign)) {
-    // Only a terminal asks, and the benchmark continues if nobody answers.
-    lossPlan.asks = 'timed'
+  } else if (namedLosses.some(({loss}) => isLoss(loss)) && needsYesForSideEffects()) {
+    lossPlan.asks = 'optional'
   }
 
   return {
     lossPlan,
     hasForeignLoss: losses.some(({loss}) => isLoss(loss)),
-    warnings: writes.map(({warning}) => warning),
+    warnings: effects.flatMap(({unintendedWrites}) => unintendedWrites),
     ownPurges: ownPurges.map(
       ({title, state}) => `${counted(state.messages, 'message')} from ${title}`,
     ),
@@ -104,7 +108,7 @@ type PlanEffects = {
   /** Its stream, if that is deleted because the server cannot change one of its settings. */
   createdAgain?: StreamInfo
   clientLosses: Forecast[]
-  unintendedWrites: ReturnType<typeof listUnintendedWrites>
+  unintendedWrites: Notice[]
 }
 
 async function findEffects(
@@ -151,7 +155,7 @@ function listUnintendedWrites(
   plan: BenchmarkPlan,
   allPlans: BenchmarkPlan[],
   {names = [], routes}: StoringStreams,
-) {
+): Notice[] {
   // The set-up refuses a subject that only other streams store.
   if (!isPublishing(plan) || (plan.stream && !names.includes(plan.stream.name))) return []
 
@@ -166,12 +170,11 @@ function listUnintendedWrites(
     // Without its configuration, a stream is only known to be an own one by its default name.
     const isForeign =
       !createdEarlier.includes(name) && !isOwnStream(routes?.stream(name)?.config ?? {name})
-    const warning = isForeign
+    return isForeign
       ? toWarning(
           `Stream ${name} stores messages on ${subject}: the benchmark writes test messages into it, which its consumers receive; use another subject to avoid that`,
         )
       : {text: `Stream ${name} stores messages on ${subject}, which affects the result`}
-    return {isForeign, warning}
   })
 }
 
