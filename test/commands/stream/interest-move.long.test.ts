@@ -158,14 +158,25 @@ test('a possible loss is a warning, which needs no --allow-delete', async () => 
   await settle('ONE')
 })
 
-test('commands for a whole server name the streams, and refuse nothing', async () => {
+test('the evacuation of a server refuses the same, unless --allow-delete names the stream', async () => {
+  await addBacklog('PAIR', {num_replicas: 2, placement: {tags: ['first']}})
+  const line = 'server cluster evacuate N1'
+  for (const flags of ['--force', '--dry-run', '--force --allow-delete OTHER']) {
+    const {stderr} = await system.nats.fails(`${line} ${flags}`, 1, REFUSAL)
+    expect(stderr).toContain('add --allow-delete PAIR')
+  }
+  expect((await client.api('STREAM.INFO.PAIR')).cluster.desired).toBeUndefined()
+  await system.nats.fails(`${line} --dry-run`, 1, 'WARNING', {env: {NATS_COMPAT: 'go'}})
+})
+
+test('commands for a whole server name the streams', async () => {
   const placement = {tags: ['first']}
   await addBacklog('PAIR', {num_replicas: 2, placement})
   await addBacklog('KEPT', {num_replicas: 2, placement, retention: 'limits'})
   await addBacklog('JOBS', {num_replicas: 2, placement, retention: 'workqueue'})
   await client.createStream('UNUSED', {num_replicas: 2, placement, retention: 'interest'})
 
-  for (const command of ['evacuate', 'peer-remove']) {
+  for (const command of ['evacuate --allow-delete PAIR', 'peer-remove']) {
     const dry = await system.nats(`server cluster ${command} N1 --dry-run`)
     expect([listWarned(dry.stderr), dry.code]).toEqual([['PAIR'], 10])
     const unasked = await system.nats.fails(`server cluster ${command} N1`, 2, 'pass --force')

@@ -1,5 +1,5 @@
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples} from '#core/flags/flags.ts'
+import {Args, examples, repeatable} from '#core/flags/flags.ts'
 import {ALL_STREAMS} from '#core/jetstream/api/destructive/announcement.ts'
 import {evacuateServer} from '#core/jetstream/api/destructive/requests.ts'
 import {requireBehaviourOfVersion} from '#core/jetstream/api/requirements.ts'
@@ -11,6 +11,7 @@ import {collectAnswers} from '#core/system-api/servers.ts'
 import {readPlacement} from '#topics/server/evacuation/placement.ts'
 import {findStreamsOn, predictOutcome, sortOutcomes} from '#topics/server/evacuation/plan.ts'
 import {
+  checkInterestMoves,
   describeProblems,
   type Evacuation,
   forecastEvacuation,
@@ -27,14 +28,20 @@ export default class ServerClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Move all streams and consumers off a server'
   static override description =
-    'Each replica is copied to another server before it is removed. Shows the plan, waits until the moves have ended, and lists the streams that stayed or have too few replicas; the exit code is then 9. An evacuation cannot be cancelled. The server stays in the cluster and can get new streams until `nats server cluster peer-remove` removes it. Needs nats-server 2.15.'
+    'Each replica is copied to another server before it is removed. Shows the plan, waits until the moves have ended, and lists the streams that stayed or have too few replicas; the exit code is then 9. It is refused if the move of an interest stream would probably delete unread messages. An evacuation cannot be cancelled. The server stays in the cluster and can get new streams until `nats server cluster peer-remove` removes it. Needs nats-server 2.15.'
   static override examples = examples('n4 --dry-run', 'n4 --force --wait 1h')
   static override args = {
     server: Args.string({
       description: 'Name or peer id of the server; prompts in a terminal if omitted',
     }),
   }
-  static override flags = moveFlags
+  static override flags = {
+    ...moveFlags,
+    'allow-delete': repeatable(
+      'STREAM',
+      'Move this interest stream even if that probably deletes unread messages',
+    ),
+  }
 
   async run(): Promise<Evacuation> {
     const {args, flags} = await this.parse(ServerClusterEvacuate)
@@ -62,7 +69,9 @@ export default class ServerClusterEvacuate extends NatsCommand {
     const showsPlan = flags['dry-run'] || !flags.force
     if (showsPlan && predictions.length > 0) this.changes.show(renderEvacuationPlan(plan), flags)
     const effect = `evacuate server ${server} with ${counted(predictions.length, 'stream')}`
-    const lossForecasts = forecastEvacuation(plan, streamsOnServer, leader?.server.ver ?? '')
+    const version = leader?.server.ver ?? ''
+    checkInterestMoves(server, streamsOnServer, version, flags['allow-delete'])
+    const lossForecasts = forecastEvacuation(plan, streamsOnServer, version)
     // A dry run ends here.
     const announcement = await this.changes.confirmLoss(
       {effect, streams: [ALL_STREAMS], forecasts: lossForecasts, result: plan},

@@ -17,7 +17,7 @@ import {serverMetadata} from '../config/metadata.ts'
 const SNAPSHOT_MS = 180_000
 /** From this size on, copying takes so long that a leaving leader loses its consumers meanwhile. */
 const LARGE_BYTES = 40_000_000
-const SAFE_WAY = 'follow "Move an interest stream" in `nats help servers`'
+export const SAFE_WAY = 'follow "Move an interest stream" in `nats help servers`'
 export const MOVE_WARNING = `adding or moving a replica can delete unread messages, because of a server fault with interest retention. To avoid that, first ${SAFE_WAY}`
 
 type Settings = Pick<StreamConfig, 'retention' | 'num_replicas' | 'placement'>
@@ -75,6 +75,9 @@ function replacesHalf(before: Settings, move: Move): boolean {
   return (changesPlacement && hasPlacement) || wanted >= 2 * replicas
 }
 
+export const describeProbableLoss = (title: string, version: string): string =>
+  `this change would probably delete unread messages of ${title}, because of a fault of nats-server ${version} with interest retention`
+
 /**
  * @returns the warning of a possible loss, if there is one
  * @throws CliError if the loss is nearly certain
@@ -86,8 +89,7 @@ export function checkInterestMove(title: string, info: StreamInfo, move: Move): 
   if (risk === 'possible') return [`${title}: ${MOVE_WARNING}`]
 
   const stepDown = `run ${shellLine`nats stream cluster step-down ${info.config.name}`} first`
-  throw new CliError(
-    `this change would probably delete unread messages of ${title}, because of a fault of nats-server ${version} with interest retention`,
-    {hint: risk === 'leader' ? `${stepDown}, or ${SAFE_WAY}` : SAFE_WAY},
-  )
+  throw new CliError(describeProbableLoss(title, version), {
+    hint: risk === 'leader' ? `${stepDown}, or ${SAFE_WAY}` : SAFE_WAY,
+  })
 }

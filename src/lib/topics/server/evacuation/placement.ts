@@ -15,7 +15,7 @@ const CONFIG = {
 const STREAM = {
   name: '',
   config: CONFIG,
-  state: integerFields('messages', 'consumer_count'),
+  state: {...integerFields('messages', 'bytes', 'consumer_count'), last_ts: ''},
   cluster: {name: '', leader: ''},
 }
 const JSZ = {
@@ -40,6 +40,8 @@ export type PlacedStream = {
   stream: string
   config: typeof CONFIG
   state: typeof STREAM.state
+  /** The time of the report, by the clock of its server. */
+  ts?: string
   /** The leader's report. If no leader responds, it is a replica's, with `leader` undefined. */
   cluster: ClusterInfo
   /** The running servers that have a replica. */
@@ -87,7 +89,7 @@ function addStreams(streams: Map<string, PlacedStream>, {server, data}: ServerRe
       const key = JSON.stringify([account.id, name])
       const known = streams.get(key)
       const holders = [...(known?.holders ?? []), server.name]
-      const stream = {account: account.name, stream: name, config, state, holders}
+      const stream = {account: account.name, stream: name, config, state, ts: server.time, holders}
 
       if (cluster.leader === server.name) streams.set(key, {...stream, cluster})
       else if (known) known.holders = holders

@@ -1,9 +1,16 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
 import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
-import {judgeMove, MOVE_WARNING} from '#core/jetstream/loss/interest-move.ts'
+import {
+  describeProbableLoss,
+  judgeMove,
+  MOVE_WARNING,
+  SAFE_WAY,
+} from '#core/jetstream/loss/interest-move.ts'
 import {counted, formatNumber, shortList} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
+import {needsYesForSideEffects} from '#core/output/prompt/questions.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {PlacedStream} from './placement.ts'
 import type {StreamOutcome} from './plan.ts'
@@ -32,6 +39,35 @@ const UNLISTED_NOTE =
 
 const nameStream = ({stream, account}: Pick<StreamOutcome, 'account' | 'stream'>) =>
   `Stream ${stream} of account ${account}`
+
+/**
+ * Refuses the moves that `stream cluster evacuate` refuses.
+ *
+ * @param allowed the names of the streams that may lose unread messages
+ */
+export function checkInterestMoves(
+  server: string,
+  streamsOnServer: PlacedStream[],
+  serverVersion: string,
+  allowed: string[] = [],
+): void {
+  if (!needsYesForSideEffects()) return
+  const judge = (placed: PlacedStream) =>
+    judgeMove(placed, {kind: 'evacuate', server}, serverVersion) ?? 'possible'
+  const refused = streamsOnServer.filter(
+    (placed) => judge(placed) !== 'possible' && !allowed.includes(placed.stream),
+  )
+  if (refused.length === 0) return
+
+  const isAboutLeaders = refused.every((placed) => judge(placed) === 'leader')
+  const stepDown = isAboutLeaders ? 'make their leaders step down first, or ' : ''
+  const names = new Set(refused.map(({stream}) => stream))
+  const flags = shellLine`${[...names].flatMap((name) => ['--allow-delete', name])}`
+  const title = shortList(refused.map(nameStream)).join(', ')
+  throw new CliError(describeProbableLoss(title, serverVersion), {
+    hint: `${stepDown}${SAFE_WAY}; to accept the loss, add ${flags}`,
+  })
+}
 
 /** Warnings about the streams that cannot simply move. */
 export function forecastEvacuation(
