@@ -1,5 +1,6 @@
 import {groupBy} from '#core/base/group.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {
   type Destination,
   listLocalSources,
@@ -13,6 +14,15 @@ import {type LetterOrigin, streamKey} from '../origin.ts'
  * `source` is the key of the stream from which it takes the copy by a mirror or source.
  */
 export type CopyPlace = Destination & {api: JetStreamApi; key: string; source?: string}
+
+/** The fields that limit the messages or bytes of a stream. */
+export const listSizeLimits = (config: StreamConfig): string[] =>
+  (['max_msgs', 'max_msgs_per_subject', 'max_bytes'] as const).filter(
+    (field) => Number(config[field]) > 0,
+  )
+
+export const discardsOldAtLimit = (config: StreamConfig): boolean =>
+  config.discard !== 'new' && listSizeLimits(config).length > 0
 
 /** The streams of our domain, and of those that dead letters come from. */
 export class Places {

@@ -18,7 +18,7 @@ import {
 } from './copies.ts'
 import {planRoom, type Room} from './limits.ts'
 import type {OriginalMessage} from './originals.ts'
-import {Places} from './places.ts'
+import {discardsOldAtLimit, listSizeLimits, Places} from './places.ts'
 import {findEarlierCopies} from './search.ts'
 import {checkNoValues, checkTargets, findRefusal} from './targets.ts'
 
@@ -110,6 +110,12 @@ function listWarnings(copies: ReplayCopy[], places: Places, consumers: Consumers
       (place) => consumers.gaps.has(place.key) || consumers.find(place).length > 0,
     )
     if (retention === 'workqueue' && !isReceived) unreceived++
+
+    for (const {config} of copy.places.map(({stream}) => stream)) {
+      if (config.retention === 'limits' || !discardsOldAtLimit(config)) continue
+      const limits = listSizeLimits(config).join(' or ')
+      warnings.add(`${config.name} deletes its oldest jobs at its limit (${limits}), also copies`)
+    }
 
     const leavesStream = listOriginalsToDelete(copy).some(
       (original) => originKey(original) !== entry.key,

@@ -6,17 +6,18 @@
 
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {groupBy} from '#core/base/group.ts'
-import {type Integer, plus} from '#core/base/integers.ts'
+import {type Integer, minus, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {delay} from '#core/base/timer.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
 import {waitForState} from '#core/jetstream/api/stream-state.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {PubAck} from '#core/jetstream/publish/outcome.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {Consumers} from './consumers.ts'
 import {originKey, type ReplayCopy} from './copies.ts'
-import type {CopyPlace} from './places.ts'
+import {type CopyPlace, discardsOldAtLimit, listSizeLimits} from './places.ts'
 import {isCopy, searchStream} from './search.ts'
 
 const PAUSE_MS = 50
@@ -70,10 +71,11 @@ export async function readBack(
 
   while (unconfirmed.size > 0 && performance.now() < deadline) {
     const consumers = {planned, current: await Consumers.read([...unconfirmed.keys()])}
+    const ends = {before, now: await readEnds([...unconfirmed.keys()])}
     for (const [copy, absence] of unconfirmed) {
-      if (wasReceived(copy, absence, before, consumers)) confirm(copy)
+      if (wasReceived(copy, absence, ends, consumers)) confirm(copy)
     }
-    const moved = await searchNewMessages([...unconfirmed.keys()], before, reporter)
+    const moved = await searchNewMessages([...unconfirmed.keys()], ends, reporter)
     for (const copy of moved) confirm(copy)
     if (unconfirmed.size > 0) await delay(PAUSE_MS)
   }
@@ -134,7 +136,7 @@ function sharesStreamWithOriginal({places: [entry], originals: [original]}: Repl
 function wasReceived(
   copy: ReplayCopy,
   absence: Absence,
-  before: Ends,
+  {before, now}: {before: Ends; now: Ends},
   consumers: {planned: Consumers; current: Consumers},
 ) {
   const hasDelivered = (place: CopyPlace, sequence: Integer) => {
@@ -148,16 +150,32 @@ function wasReceived(
   }
 
   const [entry] = copy.places
-  if (!absence.isDeleted) return false
+  const followers = listPlacesToSearch(copy).slice(1)
+  // In a stream that has taken it from the entry stream, the copy has this sequence or a later one.
+  const firstNew = ({key}: CopyPlace) => plus(before.get(key) ?? 0, 1)
+  const isAtRisk = ({key, stream}: CopyPlace, sequence: Integer) =>
+    mayPushOut(stream.config, minus(now.get(key) ?? 0, sequence))
+  if (!absence.isDeleted || isAtRisk(entry, absence.sequence)) return false
+  if (followers.some((place) => isAtRisk(place, firstNew(place)))) return false
   if (hasDelivered(entry, absence.sequence)) return true
 
   // Only a consumer takes a message out of a work queue. It may be that of a stream with this queue
   // as its source, which old servers do not list. The sequence of the copy in that stream is not
   // known. So any delivery there after the earlier end counts, even if it is of another message.
+  // That is safe only if no limit can have deleted or refused the copy.
   if (!absence.isNew || entry.stream.config.retention !== 'workqueue') return false
-  const followers = listPlacesToSearch(copy).slice(1)
-  return followers.some((place) => hasDelivered(place, plus(before.get(place.key) ?? 0, 1)))
+  if (discardsOldAtLimit(entry.stream.config)) return false
+  return followers
+    .filter(({stream}) => listSizeLimits(stream.config).length === 0)
+    .some((place) => hasDelivered(place, firstNew(place)))
 }
+
+/** Whether so many messages have followed a copy that a limit may have deleted it for them. */
+const mayPushOut = (config: StreamConfig, laterMessages: Integer): boolean =>
+  discardsOldAtLimit(config) &&
+  [config.max_msgs, config.max_msgs_per_subject].some(
+    (limit = -1) => limit > 0 && laterMessages >= limit,
+  )
 
 /**
  * Finds copies that have moved to another stream, or that a stream of another domain has
@@ -165,10 +183,9 @@ function wasReceived(
  */
 async function searchNewMessages(
   copies: ReplayCopy[],
-  before: Ends,
+  {before, now}: {before: Ends; now: Ends},
   reporter: Reporter,
 ): Promise<ReplayCopy[]> {
-  const now = await readEnds(copies)
   const all = copies.flatMap((copy) => listPlacesToSearch(copy).map((place) => ({copy, place})))
   const found: ReplayCopy[] = []
 
