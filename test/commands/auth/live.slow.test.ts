@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {credsAuthenticator} from '@nats-io/transport-node'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {type AuthFixture, createAuthFixture} from '#support/fixtures/auth-examples.ts'
-import {place} from '#support/fixtures/auth-store.ts'
+import {place, readServerConfig} from '#support/fixtures/auth-store.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
 import {connectTo, until} from '#support/servers/client.ts'
@@ -180,7 +180,7 @@ describe('account push', () => {
   test('accepts servers that only cache accounts', async () => {
     const {home, run, codes, fails} = shared
     const [routes, more] = await freePorts(2)
-    const config = readFileSync(join(home, 'ACME.conf'), 'utf8')
+    const config = readServerConfig(home)
     const start = (port: number, resolver: string) =>
       startServer({
         config: `cluster {name: c, listen: "127.0.0.1:${port}", routes: ["nats://127.0.0.1:${routes}"]}
@@ -231,10 +231,7 @@ describe('account push', () => {
 
   test('explains memory resolvers, missing permissions and unknown accounts', async () => {
     const {home, server, fails} = shared
-    const preload = readFileSync(join(home, 'ACME.conf'), 'utf8').replace(
-      /resolver: \{[^}]*\}/,
-      'resolver: MEMORY',
-    )
+    const preload = readServerConfig(home).replace(/resolver: \{[^}]*\}/, 'resolver: MEMORY')
     const {url} = await startServer({config: preload})
     const sys = `--context ACME-sys --server ${url}`
 

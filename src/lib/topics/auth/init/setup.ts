@@ -122,9 +122,8 @@ export class Setup {
   }
 }
 
-// With `store_dir` in the file, `nats-server -c FILE -sd DIR` would fail.
-const JETSTREAM = `# Start with --store_dir FOLDER, or streams are kept in the temporary folder.
-jetstream: enabled`
+// Without `store_dir`, servers keep streams in the temporary folder, which a reboot can empty.
+const JETSTREAM = 'jetstream: {store_dir: "./data"}'
 
 /** @throws CliError if the system account is not among the accounts */
 export function renderServerConfig(operator: Operator, accounts: Account[]): string {
