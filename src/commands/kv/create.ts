@@ -28,7 +28,7 @@ export default class KvCreate extends NatsCommand {
     const encoder = await this.codecs.encoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
 
-    const given = await readValue(bucket, args, this.reporter)
+    const given = await readValue(bucket, args, this.reporter, {onlyCreates: true})
     const {value, headers} = encodeValue(bucket, key, given, encoder)
     const revision = flags.ttl
       ? await createExpiringValue(bucket, key, value, {ttl: flags.ttl, headers}, this.reporter)

@@ -19,7 +19,11 @@ ${RENEWAL_NOTE}`
   static override args = {
     bucket: bucketArg,
     key: possibleKeyArg,
-    value: {...valueArg, required: true, description: "Value; read from stdin for - or ''"},
+    value: {
+      ...valueArg,
+      required: true,
+      description: "Value; read from stdin for -. For an empty one, write '' < /dev/null",
+    },
     revision: sequenceArg({required: true, description: 'Expected revision, as shown by `kv get`'}),
   }
 

@@ -17,7 +17,7 @@ import {bucketArg, progress} from '#core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import {parseHeaders} from '#core/message/headers.ts'
 import {valuesByName} from '#core/message/record.ts'
-import {openStdin, readsStdin} from '#core/message/stdin.ts'
+import {isStdinPipe, openStdin, readsStdin} from '#core/message/stdin.ts'
 import {bytes as formatBytes} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import {canAsk} from '#core/output/prompt/questions.ts'
@@ -32,7 +32,7 @@ export default class ObjectPut extends NatsCommand {
   static override description =
     `The object is named after the path as typed. Without FILE, or with -, stdin is stored.
 
-An existing object is replaced atomically. If two uploads use one name at the same time, one of them fails with exit code 8. A failed or interrupted upload removes its chunks, or says how to.`
+An existing object is replaced atomically, but not by an empty pipe. If two uploads use one name at the same time, one of them fails with exit code 8. A failed or interrupted upload removes its chunks, or says how to.`
   static override examples = [
     'nats object put FILES report.pdf -f',
     'tar -c site | nats object put FILES --name site.tar --description "The site" -H "Owner: web"',
@@ -66,7 +66,9 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     const metadata = metadataMap(flags.metadata ?? [])
 
     const source: UploadSource =
-      file === undefined ? pipeSource('stdin', openStdin()) : await openUploadSource(file)
+      file === undefined
+        ? pipeSource('stdin', openStdin(), {isPipe: isStdinPipe()})
+        : await openUploadSource(file)
 
     try {
       const api = await this.jetstream()

@@ -16,6 +16,12 @@ export type Input = AsyncIterable<Uint8Array>
 export const readsStdin = (body: string | undefined, forced: boolean | undefined): boolean =>
   body === undefined || body === '-' || (forced === true && !(body && followsGoClient()))
 
+/** Whether another program writes stdin. Some programs start others with a socket instead of a pipe. */
+export function isStdinPipe(): boolean {
+  const stats = fstatSync(0)
+  return stats.isFIFO() || stats.isSocket()
+}
+
 /** Opens stdin until `signal` is aborted. Nothing is read before this call. */
 export function openStdin(signal?: AbortSignal): Input {
   // Node would treat a folder as empty input.

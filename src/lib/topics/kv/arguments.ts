@@ -28,7 +28,7 @@ export const patternsArg = Args.string({
 
 export const valueArg = Args.string({
   ...mayBeEmpty,
-  description: "Value; read from stdin if missing, - or ''",
+  description: "Value; read from stdin if missing or -. For an empty one, write '' < /dev/null",
 })
 
 /** @param what the start of the help text: `Let the marker expire` */

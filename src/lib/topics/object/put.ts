@@ -1,4 +1,5 @@
 import {nuid as nuids} from '@nats-io/nats-core'
+import {followsGoClient} from '#core/base/compat.ts'
 import {CliError, ExitCode, isDenied, UsageError} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -82,7 +83,7 @@ const LOST_CHUNK_ERRORS = [
  * chunks of the replaced object are removed. If two uploads use one name, the one that stores its
  * metadata first wins. A failed upload removes its chunks.
  *
- * @throws UsageError as resolveChunkSize; CliError if the bucket is full (1), the name has changed
+ * @throws UsageError as resolveChunkSize and refuseEmptyPipe; CliError if the bucket is full (1), the name has changed
  *   (8), or chunks of the replaced object remain (9); as UploadSource.read
  */
 export async function putObject(
@@ -113,6 +114,17 @@ export async function putObject(
   }
 }
 
+/** @throws UsageError if an empty pipe would replace an object with content */
+function refuseEmptyPipe(source: UploadSource, {bucket, name, before}: NewObject): void {
+  const old = before?.meta
+  const hasContent = old && !old.deleted && (old.size > 0 || old.options?.link)
+  if (!source.isPipe || !hasContent || followsGoClient()) return
+  throw new UsageError(
+    `${source.what} is an empty pipe, so ${bucket} > ${name} was not changed`,
+    'check the program before the pipe, or put an empty file',
+  )
+}
+
 /** A pipe is also empty if the program that writes to it has failed. */
 function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, reporter: Reporter): void {
   const isPipe = source.size === undefined && source.what !== '/dev/null'
@@ -140,6 +152,7 @@ async function putOnce(
   try {
     const started = performance.now()
     const sent = await sender.send(source)
+    if (sent.size === 0) refuseEmptyPipe(source, object)
     if (performance.now() - started > RECOUNT_CHUNKS_AFTER_MS) {
       await checkChunks(api, bucket, subject, sent.chunks)
     }

@@ -13,6 +13,8 @@ export interface UploadSource {
   readonly size?: number
   /** The modification time (RFC 3339, in nanoseconds), if known. */
   readonly modified?: string
+  /** Whether another program writes it. It is then also empty if that program has failed. */
+  readonly isPipe?: boolean
   /** Whether it can be read again from the beginning. */
   readonly isRepeatable: boolean
   /**
@@ -104,7 +106,7 @@ export async function openUploadSource(path: string): Promise<UploadSource> {
     // Pipes can have names, too: <(command), /dev/stdin.
     return stats.isFile()
       ? fileSource(path, file, stats)
-      : pipeSource(path, file.createReadStream())
+      : pipeSource(path, file.createReadStream(), {isPipe: !stats.isCharacterDevice()})
   } catch (error) {
     await file.close()
     throw error
@@ -167,8 +169,13 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
 }
 
 /** An input of unknown size that can be read only once. */
-export const pipeSource = (what: string, input: AsyncIterable<Uint8Array>): UploadSource => ({
+export const pipeSource = (
+  what: string,
+  input: AsyncIterable<Uint8Array>,
+  {isPipe = true} = {},
+): UploadSource => ({
   what,
+  isPipe,
   isRepeatable: false,
   async *read(blocks, signal) {
     for await (const piece of addAbortSignal(signal, input as Readable)) yield* blocks.fill(piece)
