@@ -20,6 +20,8 @@ const PATCHES = {
   nacl: [[/^\.\/nacl(\.js)?$/, /@nats-io[\\/]nkeys/, 'nacl.cjs']],
   // src/lib/core/connection/login/credentials.ts loads nkeys only for a login that needs it.
   nkeys: [[/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs']],
+  // The benchmark of nats.js would add 7 KB to every command that connects.
+  bench: [[/^\.\/bench(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs']],
   // cli-table3 measures each cell six times.
   'string-width': [[/^string-width$/, /cli-table3/, 'string-width.cjs']],
   'table-layout': [[/^\.\/layout-manager$/, /cli-table3/, 'table-layout.cjs']],

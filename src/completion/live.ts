@@ -14,7 +14,7 @@ import {
 } from '#core/connection/settings/settings.ts'
 import {createApi, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
-import {streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, streamNames, streamSettings} from '#core/jetstream/api/streams.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {bucketNames, KV, OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
@@ -163,7 +163,7 @@ const lists: Record<LiveKind, List> = {
   group: async (api, {stream = '', consumer = ''}, add) =>
     (await consumerInfo(api, stream, consumer)).config.priority_groups?.forEach(add),
   peer: async (api, {stream = ''}, add) => {
-    const {cluster} = await streamInfo(api, stream)
+    const {cluster} = await infoFromAnyReplica(api, stream)
     add(cluster?.leader ?? '')
     for (const {name} of listFollowers(cluster)) add(name)
   },
@@ -175,7 +175,7 @@ const lists: Record<LiveKind, List> = {
     }
   },
   'stream subject': async (api, {stream = ''}, add) =>
-    (await streamInfo(api, stream)).config.subjects?.forEach(add),
+    (await streamSettings(api, stream)).config.subjects?.forEach(add),
   'kv bucket': async (api, _, add) => (await bucketNames(api, KV)).forEach(add),
   key: async (api, {bucket: name = '', filter}, add) => {
     const bucket = await Bucket.open(api, name)

@@ -6,7 +6,7 @@ import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {type ConsumerInfo, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {isName} from '#core/jetstream/api/name.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type LeaderInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {CONSUMER_IDENTITY, checkStreamOfFile} from '#core/jetstream/change/config-file.ts'
 import {
   changeConfig,
@@ -102,7 +102,7 @@ export default class ConsumerEdit extends NatsCommand {
  * Starts the request early. If it fails, the error is thrown only where the stream is used. It
  * resolves to undefined if the stream does not exist or may not be read.
  */
-function requestStream(api: JetStreamApi, name = ''): Promise<StreamInfo | undefined> | undefined {
+function requestStream(api: JetStreamApi, name = ''): Promise<LeaderInfo | undefined> | undefined {
   if (!isName(name)) return undefined
   const request = api.safetyCheck((api) => ifFound(streamInfo(api, name)))
   request.catch(() => {})

@@ -6,7 +6,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica} from '#core/jetstream/api/streams.ts'
 import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
 import {consumerWarnings} from '#core/jetstream/health/consumer.ts'
 import {counted, formatNumber, shortList} from '#core/output/human.ts'
@@ -93,7 +93,7 @@ async function createReport(
   const {all, raw, unhealthy} = flags
   const [found, singleStream] = await allInOrder([
     findConsumers(api, stream, {all, unhealthy}),
-    stream === undefined ? undefined : streamInfo(api, stream),
+    stream === undefined ? undefined : infoFromAnyReplica(api, stream),
   ])
   const streams = singleStream ? [singleStream] : found.streams
   const consumers = filterConsumers(found.consumers, flags)

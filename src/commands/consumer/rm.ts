@@ -9,6 +9,7 @@ import {
 } from '#core/jetstream/api/consumers.ts'
 import {deleteConsumer} from '#core/jetstream/api/destructive/requests.ts'
 import {pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
+import {isFromLeader, type LeaderInfo} from '#core/jetstream/api/streams.ts'
 import {forecastDeletedConsumers} from '#core/jetstream/loss/forecast.ts'
 import {checkSame, existsOrUnknown, inspectForRemoval} from '#core/jetstream/loss/remove.ts'
 import {counted} from '#core/output/human.ts'
@@ -52,7 +53,7 @@ export default class ConsumerRm extends BulkCommand {
       const {stream} = args
       const consumers = await selectConsumers(api, stream, words)
       // Interest streams delete the messages that no remaining consumer needs.
-      const {info: parent} = await inspectForRemoval(api, stream)
+      const parent = await readParent(api, stream)
       const forecasts = [forecastDeletedConsumers(stream, parent, consumers.length)]
       const steps = consumers.map((info) =>
         this.createRemovalStep(api, stream, info.name, flags.force ? undefined : info),
@@ -76,7 +77,7 @@ export default class ConsumerRm extends BulkCommand {
     // Also undefined if the user may not read the consumer.
     const infoOrOffline = needsInfo ? await api.ifPermitted(readConsumer) : undefined
     const shown = infoOrOffline === 'offline' ? undefined : infoOrOffline
-    const {info: parent} = await inspectForRemoval(api, stream)
+    const parent = await readParent(api, stream)
     const forecasts = [forecastDeletedConsumers(stream, parent, 1)]
     const status = infoOrOffline === 'offline' ? ' (offline, position unknown)' : ''
     const effect = `delete Consumer ${stream} > ${consumer}${status}`
@@ -107,4 +108,10 @@ export default class ConsumerRm extends BulkCommand {
       },
     }
   }
+}
+
+/** Undefined if the stream cannot be read or has no leader, which must not prevent a deletion. */
+async function readParent(api: JetStreamApi, stream: string): Promise<LeaderInfo | undefined> {
+  const {info} = await inspectForRemoval(api, stream)
+  return info && isFromLeader(info) ? info : undefined
 }

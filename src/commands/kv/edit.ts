@@ -35,7 +35,7 @@ export default class KvEdit extends BucketEditCommand {
   async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {
     const {args, flags} = await this.parse(KvEdit)
     const api = await this.jetstream()
-    const before = await bucketInfo(api, KV, args.bucket)
+    const before = await this.readForEdit(api, KV, args.bucket, flags)
     const config = changeKvConfig(before.config, args.bucket, flags)
     const endingMirror = flags['no-mirror'] ? before.mirror : undefined
     const prepared = endingMirror ? await this.prepareRenaming(api, before, config) : undefined

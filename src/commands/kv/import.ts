@@ -82,7 +82,10 @@ If the import stops early, it reports the line to continue from (--from-line).`
   /**
    * The input is read only once, so the revisions that it replaces can only be counted afterwards.
    */
-  private async reportReplaced({api, stream, info: before}: Bucket, stored: number): Promise<void> {
+  private async reportReplaced(
+    {api, stream, leaderInfo: before}: Bucket,
+    stored: number,
+  ): Promise<void> {
     if (!before || before.state.messages === 0 || before.config.mirror) return
     const {state} = await streamInfo(api, stream)
     const replaced = minus(plus(before.state.messages, stored), state.messages)

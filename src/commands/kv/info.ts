@@ -1,8 +1,8 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {readOrigin} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, readOrigin} from '#core/jetstream/api/streams.ts'
 import {chosenBucketArg} from '#core/jetstream/bucket/flags.ts'
-import {bucketInfo, KV, pickBucket} from '#core/jetstream/bucket/kind.ts'
+import {KV, pickBucket, readBucket} from '#core/jetstream/bucket/kind.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
 import {renderKvInfo} from '#topics/kv/config.ts'
 
@@ -18,7 +18,7 @@ export default class KvInfo extends NatsCommand {
     const api = await this.jetstream()
     const bucket = await pickBucket(api, KV, args.bucket)
 
-    const info = await bucketInfo(api, KV, bucket)
+    const info = await readBucket(api, KV, bucket, infoFromAnyReplica)
 
     this.log(renderKvInfo(info))
     const warnings = streamWarnings(info, await readOrigin(api, info))

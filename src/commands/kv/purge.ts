@@ -80,8 +80,8 @@ export default class KvPurge extends NatsCommand {
     const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {
       checkPurgeable(bucket)
-      // Passing `bucket.info` can save a request. It is missing if the user may not read it.
-      const stream = bucket.info ?? bucket.stream
+      // Passing `bucket.leaderInfo` can save a request. It is missing if the user may not read it.
+      const stream = bucket.leaderInfo ?? bucket.stream
       const purged = await countMessages(bucket.api, stream, bucket.subject(key), this.reporter)
       return this.changes.preview(
         `purge ${describe(purged)}`,

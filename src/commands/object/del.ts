@@ -16,11 +16,13 @@ import type {
   LossFlags,
   LossPlan,
 } from '#core/jetstream/api/destructive/announcement.ts'
+import {streamSettings} from '#core/jetstream/api/streams.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {
   bucketInfo,
   meansWholeBucket,
   OBJECT,
+  readBucket,
   removalFlags,
   toStreamName,
 } from '#core/jetstream/bucket/kind.ts'
@@ -87,7 +89,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     // reports that.
     const purgesMessages = markers || orphans || args.file !== undefined
     if (flags['dry-run'] && purgesMessages) {
-      const {config} = await bucketInfo(await this.jetstream(), OBJECT, bucket)
+      const {config} = await readBucket(await this.jetstream(), OBJECT, bucket, streamSettings)
       checkDeletable([config], 'deny_purge')
     }
 

@@ -3,7 +3,7 @@ import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'
 import {BUCKET_FIELDS} from '#core/jetstream/bucket/fields.ts'
 import {bucketArg, bucketFlags} from '#core/jetstream/bucket/flags.ts'
-import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
+import {OBJECT} from '#core/jetstream/bucket/kind.ts'
 import type {EditPreview} from '#core/jetstream/change/edit.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {BucketEditCommand} from '#topics/bucket/edit-command.ts'
@@ -22,7 +22,7 @@ export default class ObjectEdit extends BucketEditCommand {
   async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {
     const {args, flags} = await this.parse(ObjectEdit)
     const api = await this.jetstream()
-    const before = await bucketInfo(api, OBJECT, args.bucket)
+    const before = await this.readForEdit(api, OBJECT, args.bucket, flags)
     const config = applyBucketOptions(before.config, flags)
     // A dry run ends here: `editBucket` throws an `Exit` with the preview.
     const {info, announcement} = await this.editBucket(api, before, {config, bucket: OBJECT}, flags)

@@ -2,9 +2,10 @@ import {NotFoundError} from '#core/base/errors.ts'
 import {poll} from '#core/base/retry.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
-import {isLeaderless, requireLeader} from '#core/jetstream/api/stream-state.ts'
+import {NoLeaderError} from '#core/jetstream/api/api-error.ts'
+import {infoFromAnyReplica, isFromLeader} from '#core/jetstream/api/streams.ts'
 import {chosenBucketArg} from '#core/jetstream/bucket/flags.ts'
-import {bucketInfo, OBJECT, pickBucket} from '#core/jetstream/bucket/kind.ts'
+import {OBJECT, pickBucket, readBucket} from '#core/jetstream/bucket/kind.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
 import {findOrphanedChunks, throwIfBrokenMetadata} from '#topics/object/contents.ts'
 import {findMeta} from '#topics/object/find.ts'
@@ -36,20 +37,17 @@ export default class ObjectInfo extends NatsCommand {
     }
 
     // An ordinary election ends within the timeout.
-    const info = await poll(() => bucketInfo(api, OBJECT, bucket), {
+    const info = await poll(() => readBucket(api, OBJECT, bucket, infoFromAnyReplica), {
       timeout: api.timeout,
       interval: 100,
-      until: (info) => !isLeaderless(info),
+      until: isFromLeader,
     })
     // `findOrphanedChunks` also returns all objects. With --minimal-requests, the requests of
     // `asOptional` are not sent, and throw as if they were refused.
-    const readObjects = async () => {
-      requireLeader(info)
-      return findOrphanedChunks(api.asOptional, bucket, this.reporter)
-    }
-    const {contents, orphans} = await readObjects().catch((error) => {
+    const reading = findOrphanedChunks(api.asOptional, bucket, this.reporter)
+    const {contents, orphans} = await reading.catch((error) => {
       // Without a leader or the permission, the configuration is still shown, with the reason.
-      if (!isLeaderless(info) && !api.isDeniedOrNotImported(error)) throw error
+      if (!(error instanceof NoLeaderError) && !api.isDeniedOrNotImported(error)) throw error
       this.inform(`Cannot count the objects: ${error.message}`)
       return {contents: undefined, orphans: undefined}
     })

@@ -1,5 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, force} from '#core/flags/flags.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {updateStream} from '#core/jetstream/change/send.ts'
@@ -30,7 +31,7 @@ export default class ObjectSeal extends NatsCommand {
     if (!config.sealed) {
       await updateStream(api, config, {config: {...config, sealed: true}}, announcement)
     }
-    const info = config.sealed ? before : await bucketInfo(api, OBJECT, bucket)
+    const info: StreamInfo = config.sealed ? before : await bucketInfo(api, OBJECT, bucket)
 
     this.changes.logOutcomeLast(`${bucket} has been sealed`, (line) => this.log(line))
     this.log(renderObjectStoreInfo(info))

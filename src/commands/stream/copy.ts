@@ -2,8 +2,8 @@ import {InvalidArgument, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
-import {pickStreamInfo} from '#core/jetstream/api/streams.ts'
+import {allStreamsFlag, pickStream} from '#core/jetstream/api/pick.ts'
+import {streamSettings} from '#core/jetstream/api/streams.ts'
 import {describeAdded} from '#core/jetstream/change/review.ts'
 import {addStream} from '#core/jetstream/change/save-stream.ts'
 import {listUnsetInFile} from '#core/jetstream/change/wanted.ts'
@@ -56,7 +56,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
       throw new UsageError('source and destination are the same stream')
     }
     const api = await this.jetstream()
-    const source = await pickStreamInfo(api, args.source, {all: flags.all})
+    const source = await streamSettings(api, await pickStream(api, args.source, {all: flags.all}))
     const {sealed: _, ...base} = toCopiedConfig(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS, base)

@@ -1,8 +1,8 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, withGroups} from '#core/flags/flags.ts'
 import {namesOfGiven} from '#core/flags/usage.ts'
-import {allStreamsFlag, streamArg} from '#core/jetstream/api/pick.ts'
-import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {infoFromAnyReplica, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {STREAM_IDENTITY} from '#core/jetstream/change/config-file.ts'
 import {
   changeConfig,
@@ -69,7 +69,12 @@ export default class StreamEdit extends NatsCommand {
     const api = await this.jetstream()
     // A file can have the name inside its `config`, or beside it.
     const streamName = args.stream ?? (file?.config.name as string | undefined) ?? file?.name
-    const present = await pickStreamInfo(api, streamName, {all: flags.all})
+    // Other replicas can repair a stream that has lost its quorum.
+    const readInfo = flags.replicas === undefined ? streamInfo : infoFromAnyReplica
+    const present: StreamInfo = await readInfo(
+      api,
+      await pickStream(api, streamName, {all: flags.all}),
+    )
     const {config: before} = present
     const options = {...flags, file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive)}
 

@@ -2,11 +2,11 @@ import {compareValues, type Integer, minus, plus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, force} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {allStreamsFlag, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {canListDeleted, mayCrossLeaf} from '#core/jetstream/api/response-size.ts'
 import {infoWithDeleted} from '#core/jetstream/api/stream-details.ts'
-import {toStreamSummary, waitForLeader} from '#core/jetstream/api/stream-state.ts'
-import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {toStreamSummary, waitForInfo} from '#core/jetstream/api/stream-state.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {counted, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
@@ -36,8 +36,8 @@ export default class StreamGaps extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(StreamGaps)
     const api = await this.jetstream()
-    const picked = await pickStreamInfo(api, args.stream, {all: flags.all, select: !flags.force})
-    const info = await waitForLeader(api, picked)
+    const picked = await pickStream(api, args.stream, {all: flags.all, select: !flags.force})
+    const info = await waitForInfo(api, picked)
     const stream = info.config.name
     const {num_deleted: deleted = 0, last_seq: last} = info.state
     if (deleted > MAX_LISTED) {
@@ -103,7 +103,7 @@ async function listGaps(api: JetStreamApi, info: StreamInfo): Promise<Gap[]> {
   // Server 2.10 lists the sequence 0 for a stream that never had a message.
   if (!info.state.num_deleted) return []
 
-  const {state} = await infoWithDeleted(api, info)
+  const {state} = await infoWithDeleted(api, info.config.name)
   const gaps: Gap[] = []
   for (const sequence of [...(state.deleted ?? [])].sort(compareValues)) {
     const last = gaps.at(-1)

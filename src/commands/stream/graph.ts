@@ -2,7 +2,7 @@ import {growth, minus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica} from '#core/jetstream/api/streams.ts'
 import {drawPlots, needTerminal} from '#core/output/live/graph.ts'
 
 export default class StreamGraph extends NatsCommand {
@@ -21,7 +21,7 @@ export default class StreamGraph extends NatsCommand {
     const stored = growth()
     const deleted = growth()
     const sample = async () => {
-      const {last_seq, messages} = (await streamInfo(api, stream)).state
+      const {last_seq, messages} = (await infoFromAnyReplica(api, stream)).state
       return {
         Messages: Number(messages),
         'Messages stored / second': stored(last_seq),

@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
-import {allStreamsFlag, noSelect, streamArg} from '#core/jetstream/api/pick.ts'
-import {pickStreamInfo, readOrigin} from '#core/jetstream/api/streams.ts'
+import {allStreamsFlag, noSelect, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {infoFromAnyReplica, readOrigin} from '#core/jetstream/api/streams.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
 import {renderStreamInfo, renderStreamState} from '#topics/stream/info.ts'
 
@@ -20,10 +20,8 @@ export default class StreamInfo extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(StreamInfo)
     const api = await this.jetstream()
-    const info = await pickStreamInfo(api, args.stream, {
-      all: flags.all,
-      select: !flags['no-select'],
-    })
+    const name = await pickStream(api, args.stream, {all: flags.all, select: !flags['no-select']})
+    const info = await infoFromAnyReplica(api, name)
 
     this.log(`${flags.state ? renderStreamState(info) : renderStreamInfo(info)}\n`)
     const warnings = streamWarnings(info, await readOrigin(api, info))

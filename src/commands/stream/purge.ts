@@ -13,7 +13,13 @@ import {withErrorPrefix} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {type PurgeSelection, purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {pickOptions, pickStream} from '#core/jetstream/api/pick.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {
+  confirmByLeader,
+  infoFromAnyReplica,
+  type LeaderInfo,
+  type StreamInfo,
+  streamInfo,
+} from '#core/jetstream/api/streams.ts'
 import {correctSelection, countPurged} from '#core/jetstream/loss/purge.ts'
 import {checkAsShown, checkDeletable} from '#core/jetstream/loss/remove.ts'
 import {warnIfBeyond} from '#core/jetstream/read/check-sequence.ts'
@@ -95,7 +101,7 @@ export default class StreamPurge extends BulkCommand {
       const purged = await purge(api, plan, flags, announcement)
       // In a terminal, this line comes last, after the state of the stream.
       this.changes.logDeletionLast(describePurged(name, purged))
-      const result = {...(await streamInfo(api, name)), purged}
+      const result = {...(await infoFromAnyReplica(api, name)), purged}
       this.log(`\n${renderStreamState(result)}`)
       return result
     }
@@ -114,8 +120,8 @@ export default class StreamPurge extends BulkCommand {
       reporter: this.reporter,
     })
     this.warnOfFutureTime(flags, streams[0])
-    const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) =>
-      this.planPurge(api, info, flags, {isShown: true}),
+    const plans = await mapConcurrently(streams, CONCURRENCY.scans, async (info) =>
+      this.planPurge(api, await confirmByLeader(api, info), flags, {isShown: true}),
     )
 
     const steps = plans.map((plan) => {
@@ -123,7 +129,7 @@ export default class StreamPurge extends BulkCommand {
       const run = async (announcement: Announcement) => {
         const purged = await purge(api, plan, flags, announcement)
         this.changes.logDeletion(describePurged(name, purged))
-        return {...(await streamInfo(api, name)), purged}
+        return {...(await infoFromAnyReplica(api, name)), purged}
       }
       return {name, dryRunResult: {...plan.info, purged: plan.count}, run}
     })
@@ -144,7 +150,7 @@ export default class StreamPurge extends BulkCommand {
    */
   private async planPurge(
     api: JetStreamApi,
-    info: StreamInfo,
+    info: LeaderInfo,
     flags: PurgeFlags,
     {isShown}: {isShown: boolean},
   ): Promise<PurgePlan> {

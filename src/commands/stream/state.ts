@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {allStreamsFlag, noSelect, streamArg} from '#core/jetstream/api/pick.ts'
-import {pickStreamInfo, readOrigin} from '#core/jetstream/api/streams.ts'
+import {allStreamsFlag, noSelect, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {infoFromAnyReplica, readOrigin} from '#core/jetstream/api/streams.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
 import {renderStreamState} from '#topics/stream/info.ts'
 
@@ -15,10 +15,8 @@ export default class StreamState extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(StreamState)
     const api = await this.jetstream()
-    const info = await pickStreamInfo(api, args.stream, {
-      all: flags.all,
-      select: !flags['no-select'],
-    })
+    const name = await pickStream(api, args.stream, {all: flags.all, select: !flags['no-select']})
+    const info = await infoFromAnyReplica(api, name)
 
     this.log(`${renderStreamState(info)}\n`)
     const warnings = streamWarnings(info, await readOrigin(api, info))

@@ -99,13 +99,27 @@ test('on a server that stays cut off, readers fail after a minute, and delete no
   for (const [line, code, text] of [
     ['object info FILES', 0, 'Cannot count the objects: the stream has no leader'],
     ['stream rm ORDERS', 2, '0 messages (0 B; no leader, so there may be more)'],
-    ['stream purge ORDERS', 2, 'ORDERS has no leader, so it may have more messages than counted'],
     ['kv del CONFIG', 2, 'Really delete bucket CONFIG'],
     ['object del FILES', 2, 'Really delete bucket FILES'],
   ] as const) {
     const {stderr} = await nats.fails(`${line} --timeout 2s`, code, text)
     expect(stderr).not.toMatch(WAITING)
   }
+
+  // A forecast needs the leader, but a repair does not.
+  for (const line of [
+    'stream purge ORDERS',
+    'stream edit ORDERS --max-msgs 1 --dry-run',
+    'stream edit ORDERS --replicas 1 --max-msgs 1 --dry-run',
+    'kv edit CONFIG --history 1',
+  ]) {
+    await nats.fails(`${line} --timeout 1s`, 6, 'has no leader')
+  }
+  await nats.fails(
+    'stream edit ORDERS --replicas 1 --timeout 1s',
+    2,
+    'not checked what this deletes',
+  )
 
   const exporting = nats.start(['kv', 'export', 'CONFIG', join(folder, 'config.jsonl')])
   await exporting.waitFor('stderr', WAITING)
@@ -173,8 +187,9 @@ test('the old TTLs of a stream are counted up to the end that its leader reports
   await majority.nats.json('pub orders.new late --jetstream -H Nats-TTL:1h')
   await until(async () => (await countCopies(majority)) === 2)
 
-  const editing = minority.nats.start('stream edit COPY --allow-msg-ttl --dry-run')
-  await editing.waitFor('stderr', WAITING)
+  const line = 'stream edit COPY --allow-msg-ttl --dry-run --timeout 1m --trace'
+  const editing = minority.nats.start(line)
+  await editing.waitFor('stderr', /STREAM\.INFO\.COPY.*"state":.*STREAM\.INFO\.COPY/s)
   heal()
   const {stdout, stderr, code} = await editing.done
   expect(stdout + stderr).toContain('Nats-TTL header already')

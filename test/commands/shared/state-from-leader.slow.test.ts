@@ -79,6 +79,33 @@ test.each([
   expect(JSON.parse(stdout)).toMatchObject(expected)
 })
 
+test.each([
+  ['stream edit ORDERS --max-msgs 1 --dry-run', 10],
+  ['stream purge ORDERS --keep 1 --dry-run', 10],
+  ['apply - --dry-run', 10],
+])('%s counts the messages of the leader', async (line, code) => {
+  const [server] = await startCluster(3)
+  const client = await connectTo(server!.url)
+  await client.createStream('ORDERS', {num_replicas: 3})
+  await client.storeDuringFailover('orders.new', 4)
+
+  const nats = await throughStaleReplica(server!, /"state":/)
+  const result = await nats(line, {stdin: 'streams: [{name: ORDERS, max_msgs: 1}]'})
+  expect(result.stdout + result.stderr).toContain('3 messages')
+  expect(result.code).toBe(code)
+})
+
+test('a slow upload does not take its chunks for lost if a replica without a leader lacks them', async () => {
+  const [server] = await startCluster(3)
+  await server!.nats.json('object add FILES --replicas 3')
+
+  const nats = await throughStaleReplica(server!, /"subjects":\{"\$O\.FILES\.C\./)
+  // Chunks are counted only after a second.
+  const upload = await nats.shell('(echo text; sleep 2) | nats object put FILES --name a')
+  expect(upload).toMatchObject({code: 0})
+  expect((await nats('object cat FILES a')).stdout).toBe('text\n')
+})
+
 test('kv purge does not take a key for missing if a replica without a leader lacks it', async () => {
   const [server] = await startCluster(3)
   await server!.nats.json('kv add CONFIG --replicas 3')

@@ -6,7 +6,11 @@ import type {Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {cancelMove} from '#core/jetstream/api/destructive/requests.ts'
 import {pickFromAllFlag, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {requireBehaviour} from '#core/jetstream/api/requirements.ts'
-import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {
+  infoFromAnyReplica,
+  type StreamConfig,
+  type StreamInfo,
+} from '#core/jetstream/api/streams.ts'
 import {describeMove} from '#core/jetstream/cluster/cluster-info.ts'
 import {moveFlags} from '#core/jetstream/cluster/move/flags.ts'
 import {waitForMove} from '#core/jetstream/cluster/move/wait.ts'
@@ -36,7 +40,7 @@ export default class StreamClusterCancelMove extends NatsCommand {
     await requireBehaviour(api, 'cancelling a move', 'moveControl')
 
     const stream = await pickStream(api, args.stream, pickOptions(flags))
-    const info = await streamInfo(api, stream).catch((error) => {
+    const info = await infoFromAnyReplica(api, stream).catch((error) => {
       // A stuck move can leave a stream without a leader.
       if (!flags.force || flags['dry-run'] || error.exitCode === ExitCode.NotFound) throw error
       this.inform(`Stream ${stream}: not checked which move this cancels: ${error.message}`)

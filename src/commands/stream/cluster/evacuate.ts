@@ -2,9 +2,9 @@ import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {evacuateStream} from '#core/jetstream/api/destructive/requests.ts'
-import {pickFromAllFlag, pickOptions, streamArg} from '#core/jetstream/api/pick.ts'
+import {pickFromAllFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {requireBehaviour} from '#core/jetstream/api/requirements.ts'
-import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {
   type Evacuated,
   explainNoReplacement,
@@ -30,7 +30,8 @@ export default class StreamClusterEvacuate extends NatsCommand {
     const api = await this.jetstream()
     await requireBehaviour(api, 'evacuating a stream', 'moveControl')
 
-    const info = await pickStreamInfo(api, args.stream, pickOptions(flags))
+    const picked = await pickStream(api, args.stream, {all: flags.all, select: !flags.force})
+    const info = await streamInfo(api, picked)
     const {name: stream, num_replicas: replicas} = info.config
     const group = streamGroup(api, stream)
     const peer = await pickPeer(group.title, info.cluster, args.peer)

@@ -5,7 +5,7 @@ import {Args, confirmationFlags, examples, forceOverrideFlag, yes} from '#core/f
 import type {LossPlan, LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
 import {removeReplica} from '#core/jetstream/api/destructive/requests.ts'
 import {pickFromAllFlag, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {explainNoReplacement} from '#core/jetstream/cluster/move/evacuate.ts'
 import {listServers} from '#core/jetstream/cluster/move/peers.ts'
@@ -112,7 +112,10 @@ export default class StreamClusterPeerRemove extends NatsCommand {
         'pass the name of the server that holds the replica',
       )
     }
-    return pickName('Select a Peer', listMembers(await streamInfo(await this.jetstream(), stream)))
+    return pickName(
+      'Select a Peer',
+      listMembers(await infoFromAnyReplica(await this.jetstream(), stream)),
+    )
   }
 }
 

@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, force, textOrNoneFlag} from '#core/flags/flags.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica} from '#core/jetstream/api/streams.ts'
 import {stepDown, streamGroup} from '#core/jetstream/cluster/step-down.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
 
@@ -29,7 +29,7 @@ export default class StreamClusterStepDown extends NatsCommand {
       reporter: this.reporter,
     })
     this.changes.logOutcomeLast(`New leader elected "${leader}"`, (text) => this.notice(text))
-    const info = await streamInfo(api, stream)
+    const info = await infoFromAnyReplica(api, stream)
 
     this.log(renderStreamInfo(info))
     return info

@@ -10,7 +10,7 @@ import {delay, untilAborted} from '#core/base/timer.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {seemsSingle} from '#core/jetstream/api/clustered.ts'
 import {type ConsumerConfig, consumerNames} from '#core/jetstream/api/consumers.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {shortList} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {withStatusLine} from '#core/output/status-line.ts'
@@ -59,7 +59,7 @@ export class RestoredStream {
         ? api.optional((api) => consumerNames(api, name)).catch(() => [])
         : undefined,
       isReplicated(this, samples)
-        ? api.optional((api) => streamInfo(api, name)).catch(() => 'no answer' as const)
+        ? api.optional((api) => infoFromAnyReplica(api, name)).catch(() => 'no answer' as const)
         : undefined,
     ])
     samples.push({ms: performance.now() - this.restoredAt, consumers, stream})

@@ -11,7 +11,7 @@ import {ApiError} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {beginRestore} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
-import {readStreamInfo, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, readStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {counted, duration, formatNumber} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -226,7 +226,7 @@ function pollStream(api: JetStreamApi, upload: Upload, plan: RestorePlan) {
 
   const timer = setInterval(async () => {
     try {
-      const info = await streamInfo(api, config.name)
+      const info = await infoFromAnyReplica(api, config.name)
       if (isReplacedByPeers(info, plan)) {
         upload.fail(new ReplacedError(plan.backup))
       } else if (info.state.last_seq >= state.last_seq) {

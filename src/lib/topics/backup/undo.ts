@@ -7,7 +7,7 @@ import {ApiError, ifFound} from '#core/jetstream/api/api-error.ts'
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
 import type {BackupDescription} from './folder.ts'
@@ -108,7 +108,7 @@ async function removeStream(
   timeout: number,
 ): Promise<boolean> {
   const {name} = description.config
-  const find = () => ifFound(streamInfo(api, name, timeout))
+  const find = () => ifFound(infoFromAnyReplica(api, name, timeout))
   if (!upload.verdict) {
     // Ends the restore, so that no stream is created later.
     const exists = (await find()) !== undefined

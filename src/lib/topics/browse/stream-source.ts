@@ -12,7 +12,12 @@ import {
 import {isOnline} from '#core/jetstream/api/offline.ts'
 import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {describeRefusal} from '#core/jetstream/api/permissions.ts'
-import {readOrigin, type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {
+  infoFromAnyReplica,
+  readOrigin,
+  type StreamInfo,
+  streamNames,
+} from '#core/jetstream/api/streams.ts'
 import {createObserver} from '#core/jetstream/health/progress/observe.ts'
 import {createSample, type StreamObservation} from '#core/jetstream/health/progress/sample.ts'
 import {type Problem, worstFirst} from '#core/output/layout/findings.ts'
@@ -154,7 +159,7 @@ async function readStream(
   limitListing: Limiter,
 ): Promise<StreamSnapshot | undefined> {
   try {
-    const info = await ifFound(streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS)))
+    const info = await ifFound(infoFromAnyReplica(api, name, Math.min(api.timeout, MAX_WAIT_MS)))
     if (!info) return undefined
     const count = info.state.consumer_count
     const list = async (api: JetStreamApi) =>
@@ -203,7 +208,7 @@ export function findWorstProblem(stream: StreamSnapshot): Problem | undefined {
 /** Undefined if it fails: consumers can be listed without a leader of their stream. */
 export async function readInfo(api: JetStreamApi, name: string): Promise<StreamInfo | undefined> {
   try {
-    return await streamInfo(api, name, Math.min(api.timeout, MAX_WAIT_MS))
+    return await infoFromAnyReplica(api, name, Math.min(api.timeout, MAX_WAIT_MS))
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return undefined

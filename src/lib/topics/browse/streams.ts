@@ -2,7 +2,7 @@ import {type Integer, maxInteger} from '#core/base/integers.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import type {Subject} from '#core/jetstream/api/subject-list.ts'
 import {hasOnlyDeadLetters} from '#core/jetstream/health/dead-letters.ts'
 import {listSubjects} from '#core/jetstream/read/subjects.ts'
@@ -122,7 +122,8 @@ const streamPage = (
     Consumers: () => new ListView(consumerList(api, decoder, name)),
     Messages: () => new MessageView(api, decoder, name),
     Subjects: () => new ListView(subjectList(api, decoder, name)),
-    Configuration: () => new TextView(async () => renderStreamInfo(await streamInfo(api, name))),
+    Configuration: () =>
+      new TextView(async () => renderStreamInfo(await infoFromAnyReplica(api, name))),
   },
 })
 

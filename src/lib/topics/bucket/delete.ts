@@ -2,7 +2,7 @@ import type {Changes} from '#core/changes.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type LossFlags, reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
-import {isLeaderless} from '#core/jetstream/api/stream-state.ts'
+import {isFromLeader} from '#core/jetstream/api/streams.ts'
 import {type BucketKind, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {
@@ -44,7 +44,7 @@ export async function deleteBucket(
   const result = {bucket, deleted: true, messages: shown?.state.messages}
   if (flags['dry-run']) return changes.preview(effect, result, existsOrUnknown(api, stream))
 
-  const isUnreadable = isDown || (shown && isLeaderless(shown))
+  const isUnreadable = isDown || (shown && !isFromLeader(shown))
   // Without a question of its own, `confirmLoss` asks `Really EFFECT?`, unless --force is given.
   const question = flags.force || isUnreadable ? undefined : await composeQuestion()
   const announcement = await changes.confirmLoss({effect, question, streams: [stream]}, flags)

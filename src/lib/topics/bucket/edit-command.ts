@@ -5,6 +5,8 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type LossFlags, toLossRecord} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type BucketKind, readBucket} from '#core/jetstream/bucket/kind.ts'
 import type {Edited} from '#core/jetstream/change/review.ts'
 import {editStream} from '#core/jetstream/change/save-stream.ts'
 import type {WantedStream} from '#core/jetstream/change/wanted.ts'
@@ -12,6 +14,16 @@ import {describeChange} from '#topics/apply/report/render.ts'
 
 /** Base of the commands that edit buckets. Their dry runs print a line as `nats diff` does. */
 export abstract class BucketEditCommand extends NatsCommand {
+  /** Other replicas can repair a bucket that has lost its quorum, so --replicas needs no leader. */
+  protected readForEdit(
+    api: JetStreamApi,
+    kind: BucketKind,
+    bucket: string,
+    {replicas}: {replicas?: number},
+  ): Promise<StreamInfo> {
+    return readBucket(api, kind, bucket, replicas === undefined ? streamInfo : infoFromAnyReplica)
+  }
+
   /**
    * Shows the differences, asks if they delete data, and saves the configuration. It does not
    * return in a dry run.

@@ -6,7 +6,7 @@ import {CliError} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerInfo, ListedConsumer} from '#core/jetstream/api/consumers.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {consumerProblems} from '#core/jetstream/health/consumer.ts'
 import {observeStreams} from '#core/jetstream/health/progress/observe.ts'
 import {findProgressProblems} from '#core/jetstream/health/progress/problems.ts'
@@ -65,7 +65,7 @@ export async function addProblems(
 /** A user may be permitted to list the consumers of a stream, and nothing else. */
 async function readStream(api: JetStreamApi, name: string, reporter: Reporter) {
   try {
-    return [await streamInfo(api.asOptional, name)]
+    return [await infoFromAnyReplica(api.asOptional, name)]
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     reporter.inform(`cannot check the backlog of ${name}: ${error.message}`)

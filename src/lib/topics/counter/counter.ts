@@ -8,7 +8,7 @@ import {Args, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
-import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {type StreamSettings, streamNames, streamSettings} from '#core/jetstream/api/streams.ts'
 import {publishOne} from '#core/jetstream/publish/one.ts'
 import {getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
@@ -119,9 +119,9 @@ export async function counterStream(
   api: JetStreamApi,
   subject?: string,
   name?: string,
-): Promise<StreamInfo> {
+): Promise<StreamSettings> {
   // If the named stream allows counters, the requests below are skipped: they need a meta leader.
-  const named = name === undefined ? undefined : await ifFound(streamInfo(api, name))
+  const named = name === undefined ? undefined : await ifFound(streamSettings(api, name))
   if (named?.config.allow_msg_counter) return named
 
   await checkFeatures(api, [toRequirement('counters', 'counters')])
@@ -138,7 +138,7 @@ export async function counterStream(
     )
   }
 
-  const info = await streamInfo(api, stream)
+  const info = await streamSettings(api, stream)
   if (info.config.allow_msg_counter) return info
   throw new CliError(`${quote(stream)} is not a valid counter stream`, {
     hint: `create a stream with counters: nats stream add NAME --subjects 'hits.>' --allow-counter`,

@@ -2,7 +2,7 @@ import {CliError} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {streamSettings} from '#core/jetstream/api/streams.ts'
 import {createStream} from '#core/jetstream/change/send.ts'
 import {defaultStreamConfig} from '#core/jetstream/config/stream-fields.ts'
 import {publishOne} from '#core/jetstream/publish/one.ts'
@@ -48,7 +48,7 @@ export class HeldMessages {
     {api, config: originConfig}: LetterOrigin,
     announcement: Announcement,
   ): Promise<void> {
-    if (await ifFound(streamInfo(this.api, HELD_STREAM))) return
+    if (await ifFound(streamSettings(this.api, HELD_STREAM))) return
 
     const config = {
       ...defaultStreamConfig(HELD_STREAM),

@@ -7,8 +7,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {tryJson} from '#core/base/json.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {isName} from '#core/jetstream/api/name.ts'
-import {waitForLeader} from '#core/jetstream/api/stream-state.ts'
-import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import type {LeaderInfo} from '#core/jetstream/api/streams.ts'
 import {deadLetterStreams, readStore} from '#core/jetstream/health/dead-letter-streams.ts'
 import {
   DEAD_LETTER_SUBJECTS,
@@ -54,7 +53,7 @@ export async function findStores(
   api: JetStreamApi,
   name: string | undefined,
   reporter: Reporter,
-): Promise<StreamInfo[]> {
+): Promise<LeaderInfo[]> {
   const stores = name === undefined ? await deadLetterStreams(api) : [await readStore(api, name)]
   if (stores.length === 0) {
     throw new NotFoundError('no stream keeps dead letters', 'create one: nats dead-letters setup')
@@ -80,12 +79,11 @@ export async function findStores(
 /** Reads all dead letters, store by store, and the oldest of each store first. */
 export async function readLetters(
   api: JetStreamApi,
-  stores: StreamInfo[],
+  stores: LeaderInfo[],
   reporter: Reporter,
 ): Promise<Letter[]> {
   const letters: Letter[] = []
-  for (const store of stores) {
-    const {config, state} = await waitForLeader(api, store)
+  for (const {config, state} of stores) {
     if (state.messages === 0) continue
 
     let ignored = 0

@@ -1,7 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import {type JetStreamApi, readDomain} from '#core/jetstream/api/api.ts'
 import {accountInfo} from '#core/jetstream/api/requirements.ts'
-import {type StreamConfig, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamConfig, streamSettings} from '#core/jetstream/api/streams.ts'
 import type {Letter} from './letters.ts'
 
 /** The stream with the message of a letter. */
@@ -38,6 +38,6 @@ export async function findOrigin(
   }
 
   const own = domain === ours ? api : api.with({prefix: `$JS.${domain}.API`})
-  const {config, created} = await streamInfo(own, stream)
+  const {config, created} = await streamSettings(own, stream)
   return {api: own, config, created}
 }

@@ -13,7 +13,7 @@ import {
 } from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import type {LeaderInfo} from '#core/jetstream/api/streams.ts'
 import {nearLimits} from '#core/jetstream/health/stream.ts'
 import {counted, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -89,7 +89,7 @@ export function checkHasSelection({
 
 export type Selected = {
   /** The streams with dead letters. */
-  stores: StreamInfo[]
+  stores: LeaderInfo[]
   /** All dead letters, including those that are not selected. */
   all: Letter[]
   /** Returns the selected dead letters with their messages. */

@@ -4,6 +4,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, minInteger, plus} from '#core/base/integers.ts'
 import {type Loss, lossOfAtMost, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {type LeaderInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {tryDryRunRequest} from '#core/jetstream/change/refusals/dry-run.ts'
 import {checkWritable, findFreeBytes} from '#core/jetstream/change/refusals/writes.ts'
@@ -83,13 +84,11 @@ export class ImportCheck {
    * @throws CliError (9) if the values do not fit, even into the room of these revisions
    */
   async findLoss(): Promise<Loss> {
-    const {api, info} = this.bucket
-    if (!info || info.config.mirror) return NO_LOSS
+    const {api, stream, info: settings, leaderInfo} = this.bucket
+    if (!settings || settings.config.mirror) return NO_LOSS
 
-    const loss = lossOfAtMost(
-      await this.countReplacedAtMost(info.state.messages),
-      'earlier revisions',
-    )
+    const info = leaderInfo ?? (await streamInfo(api, stream))
+    const loss = lossOfAtMost(await this.countReplacedAtMost(info), 'earlier revisions')
     // The sizes of the replaced revisions are unknown, so they may be all that the bucket stores.
     const maxReleased = loss.messages > 0 ? Number(info.state.bytes) : 0
     const free = Math.max(0, Math.floor(await findFreeBytes(api, info))) + maxReleased
@@ -101,10 +100,11 @@ export class ImportCheck {
     )
   }
 
-  /** @param allRevisions the number in the bucket, which is the result if they cannot be counted */
-  private async countReplacedAtMost(allRevisions: Integer): Promise<Integer> {
-    const {api, info} = this.bucket
-    if (allRevisions === 0 || this.hasTooManyKeys || !info) return allRevisions
+  /** The result is the number of all revisions if they cannot be counted. */
+  private async countReplacedAtMost(info: LeaderInfo): Promise<Integer> {
+    const {api} = this.bucket
+    const allRevisions = info.state.messages
+    if (allRevisions === 0 || this.hasTooManyKeys) return allRevisions
 
     const subjects = await tryDryRunRequest(
       'which keys exist',

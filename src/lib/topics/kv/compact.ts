@@ -83,7 +83,7 @@ async function countPurgeable(
   if (purges.length === 0) return []
 
   const allKeys = bucket.subject('>')
-  const list = await requestSubjectsIfSmall(bucket.api, bucket.info ?? bucket.stream, allKeys)
+  const list = await requestSubjectsIfSmall(bucket.api, bucket.leaderInfo ?? bucket.stream, allKeys)
   // If the list may be too large for a response, the headers of all messages are read instead. That
   // should be permitted, because the deleted keys were found in the same way.
   const subjects = list.subjects ?? (await countSubjectsInHeaders(bucket.api, list.info, allKeys))

@@ -105,7 +105,7 @@ export const createNoKeyError = (bucket: Bucket, key: string): NotFoundError =>
  * permitted to get other keys.
  */
 async function suggestKey(bucket: Bucket, key: string): Promise<string | undefined> {
-  const {api, info} = bucket
+  const {api, leaderInfo: info} = bucket
   if (!info) return undefined
   const {listFewSubjects} = await import('#core/jetstream/hints/names.ts')
   const subjects = await api.optional((api) => listFewSubjects(api, info, bucket.subject('>')))

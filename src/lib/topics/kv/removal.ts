@@ -2,10 +2,11 @@ import {NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {formatOrigin} from '#core/jetstream/api/domains.ts'
-import {isLeaderless} from '#core/jetstream/api/stream-state.ts'
+import {isFromLeader} from '#core/jetstream/api/streams.ts'
+import {countMessagesOfFilter} from '#core/jetstream/api/subject-list.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, toBucketName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
-import {countMessagesOfFilter, infoWithSubject} from '#core/jetstream/read/prepare-get.ts'
+import {infoWithSubject} from '#core/jetstream/read/prepare-get.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isStderrDiscarded} from '#core/output/terminal.ts'
 import {createNoKeyError, getValue} from './read.ts'
@@ -76,5 +77,5 @@ async function countRevisions(api: JetStreamApi, name: string, key: string): Pro
     ? info
     : await infoWithSubject(api, bucket.stream, bucket.subject(key))
   // A replica without a leader may lack the key.
-  return isLeaderless(counted) ? {bucket} : {bucket, revisions: countMessagesOfFilter(counted)}
+  return isFromLeader(counted) ? {bucket, revisions: countMessagesOfFilter(counted)} : {bucket}
 }

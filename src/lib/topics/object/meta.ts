@@ -9,6 +9,7 @@ import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
 import {toObject} from '#core/base/objects.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {NoLeaderError} from '#core/jetstream/api/api-error.ts'
 import type {StreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {requestSubjectsIfSmall} from '#core/jetstream/api/subject-list.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
@@ -179,7 +180,7 @@ async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: stri
       // The subject can belong to another name: `a_b` instead of `a.b`.
       return stored?.meta?.name === name ? stored : undefined
     } catch (error) {
-      if (!isDeniedOrAbsent(api, error)) throw error
+      if (!isDeniedOrAbsent(api, error) && !(error instanceof NoLeaderError)) throw error
       return undefined
     }
   })

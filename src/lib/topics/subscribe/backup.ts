@@ -5,7 +5,7 @@
 import type {Integer} from '#core/base/integers.ts'
 import {readWallClock} from '#core/base/wall-clock.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {type StreamConfig, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamConfig, streamSettings} from '#core/jetstream/api/streams.ts'
 import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
 import {covers, overlap} from '#core/message/subject.ts'
 import {bytes, counted} from '#core/output/human.ts'
@@ -71,7 +71,7 @@ export class BackupSink implements MessageSink {
    * after a restore.
    */
   async useStream(api: JetStreamApi, stream: string): Promise<void> {
-    const info = await api.ifPermitted((api) => streamInfo(api, stream))
+    const info = await api.ifPermitted((api) => streamSettings(api, stream))
     const {mirror: _, mirror_direct: __, sources: ___, ...config} = info?.config ?? this.config
     this.sourceStream = stream
     this.config = {...config, name: stream, retention: 'limits', storage: 'file'}

@@ -65,6 +65,16 @@ export class ApiError extends CliError {
   }
 }
 
+/** Only replicas without a leader have answered, whose state may be old. */
+export class NoLeaderError extends CliError {
+  constructor(title = 'the stream') {
+    super(`${title} has no leader`, {
+      exitCode: ExitCode.Timeout,
+      hint: 'most of its servers must be running, and reachable from the one that you are connected to',
+    })
+  }
+}
+
 function chooseExitCode(code: number, errCode: number): number {
   if (CONFLICTS.has(errCode)) return ExitCode.Conflict
   if (errCode === ErrorCode.NotEnabledForAccount || errCode === ErrorCode.NotEnabled) {

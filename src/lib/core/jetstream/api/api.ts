@@ -30,6 +30,7 @@ import {
   hasNoResponders,
   isNotFound,
   isTemporary,
+  NoLeaderError,
   undefinedIf,
 } from './api-error.ts'
 import {ErrorCode} from './error-codes.ts'
@@ -45,7 +46,7 @@ import {
 } from './request-kinds.ts'
 
 /** Time between two requests if the server reports a temporary error. */
-const RETRY_PAUSE_MS = 100
+export const RETRY_PAUSE_MS = 100
 /**
  * How long a stream may be without a leader: a cluster elects one within 9 s after it last heard
  * from the old one.
@@ -176,10 +177,16 @@ export class JetStreamApi {
    * requests are omitted with --minimal-requests, and after one of their kind was refused for any
    * stream. A subject on which this command has had a response is never omitted.
    *
-   * @returns undefined if a request was refused or omitted
+   * @returns undefined if a request was refused or omitted, or a stream has no leader
    */
   optional<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
-    return this.asOptional.ifPermitted(work)
+    const ifLeader = undefinedIf((error) => error instanceof NoLeaderError)
+    return ifLeader(this.asOptional.ifPermitted(work))
+  }
+
+  /** Optional work never waits for the leader of a stream. */
+  get isOptional(): boolean {
+    return this.need === 'optional'
   }
 
   /** The API of `optional`, for callers that handle all errors. */

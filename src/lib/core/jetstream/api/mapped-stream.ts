@@ -5,7 +5,7 @@ import type {JetStreamApi} from './api.ts'
 import {hasErrorCode, ifFound} from './api-error.ts'
 import {ErrorCode} from './error-codes.ts'
 import {isBucket} from './stream-state.ts'
-import {streamInfo} from './streams.ts'
+import {streamSettings} from './streams.ts'
 
 /**
  * Asks for the real name of a stream after the creation of a consumer has failed.
@@ -17,7 +17,7 @@ export async function findRealName(api: JetStreamApi, stream: string, error: unk
   // The subjects of a bucket contain its name too, so a reader would find a mapped one empty.
   if (isBucket(stream)) return undefined
 
-  const lookUp = (api: JetStreamApi) => ifFound(streamInfo(api, stream))
+  const lookUp = (api: JetStreamApi) => ifFound(streamSettings(api, stream))
   // "Not found" usually means just that, so the request for it is optional.
   const isMapped = hasErrorCode(error, ErrorCode.StreamMismatch)
   const info = await (isMapped ? api.ifPermitted(lookUp) : api.optional(lookUp))

@@ -44,11 +44,17 @@ export const pickOptions = (flags: {
  * @throws UsageError if there is neither a name nor a terminal; ApiError if the stream does not
  *   exist
  */
-export const pickStream = async (
+export async function pickStream(
   api: JetStreamApi,
   name?: string,
-  options?: PickOptions,
-): Promise<string> => (await findStream(api, name, options)).name
+  options: PickOptions = {},
+): Promise<string> {
+  const list = async () => {
+    const {items} = await api.list<string>('STREAM.NAMES', 'streams')
+    return options.all ? items : items.filter((item) => !isSystemStream(item))
+  }
+  return (await checkOrPromptForName('stream', name, options, 'STREAM.INFO', api, list)).name
+}
 
 /** Like `pickStream`, for a consumer of a stream. */
 export const pickConsumer = async (
@@ -64,19 +70,7 @@ type Found = {
   infoResponse?: Json
 }
 
-/** Like `pickStream`, but also returns the information if that was requested. */
-export function findStream(
-  api: JetStreamApi,
-  name?: string,
-  options: PickOptions = {},
-): Promise<Found> {
-  return checkOrPromptForName('stream', name, options, `STREAM.INFO`, api, async () => {
-    const {items} = await api.list<string>('STREAM.NAMES', 'streams')
-    return options.all ? items : items.filter((item) => !isSystemStream(item))
-  })
-}
-
-/** Like `findStream`, for a consumer of a stream. */
+/** Like `pickConsumer`, but also returns the information if that was requested. */
 export function findConsumer(
   api: JetStreamApi,
   stream: string,

@@ -1,11 +1,8 @@
 // Requests the state of a stream for code that reads its messages. Here, "info" is the whole
 // response to STREAM.INFO, and "state" is the `StreamSummary` that is made from it.
 //
-// A replica without a leader responds too, with a state that may be old, and `streamInfo` accepts
-// that. So take the last sequence of a stream only from this file: `stateFromLeader` fails for such
-// a response, and `waitForState` and `waitForLeader` wait for a leader for up to a minute.
+// Readers wait for a leader for up to a minute, which is longer than `streamInfo` does.
 
-import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, integerOrZero, minus, plus} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {type Behaviour, inferOldVersion, serverHas} from '#core/base/server-versions.ts'
@@ -13,8 +10,9 @@ import {delay} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from './api.ts'
+import {NoLeaderError} from './api-error.ts'
 import {isOutage, Outage} from './outage.ts'
-import {type StreamInfo, streamInfo} from './streams.ts'
+import {infoFromAnyReplica, isFromLeader, type LeaderInfo, type StreamInfo} from './streams.ts'
 
 const RETRY_MS = 250
 
@@ -76,32 +74,22 @@ export const isAfterLast = (time: number, {lastTime}: StreamSummary): boolean =>
 export const isLeaderlessState = ({isClustered, isSingle, leader}: StreamSummary): boolean =>
   isClustered && !isSingle && !leader
 
-export const isLeaderless = (info: StreamInfo): boolean => isLeaderlessState(toStreamSummary(info))
-
-export class NoLeaderError extends CliError {
-  constructor() {
-    super('the stream has no leader', {
-      exitCode: ExitCode.Timeout,
-      hint: 'most of its servers must be running, and reachable from the one that you are connected to',
-    })
-  }
-}
-
 /** @throws NoLeaderError (6) */
-export function requireLeader(info: StreamInfo): StreamInfo {
-  if (isLeaderless(info)) throw new NoLeaderError()
+export function requireLeader(info: StreamInfo): LeaderInfo {
+  if (!isFromLeader(info)) throw new NoLeaderError()
   return info
 }
 
 /**
- * The given information if it is from a leader. Otherwise, waits for one for up to a minute.
+ * Like `streamInfo`, but waits for a leader for up to a minute.
  *
  * @throws as Outage.report; as streamInfo
  */
-export function waitForLeader(api: JetStreamApi, given: StreamInfo): Promise<StreamInfo> {
-  const {name} = given.config
-  return retryInOutage(api, name, async (isRetry) =>
-    requireLeader(isRetry ? await streamInfo(api, name) : given),
+export async function waitForInfo(api: JetStreamApi, stream: string): Promise<LeaderInfo> {
+  const first = await infoFromAnyReplica(api, stream)
+  if (api.isOptional) return requireLeader(first)
+  return retryInOutage(api, stream, async (isRetry) =>
+    requireLeader(isRetry ? await infoFromAnyReplica(api, stream) : first),
   )
 }
 
@@ -134,17 +122,17 @@ export async function retryInOutage<T>(
  * @throws ApiError when there is no such stream; CliError (6) if it has no leader
  */
 export const stateFromLeader = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
-  toStreamSummary(requireLeader(await streamInfo(api, stream)))
+  toStreamSummary(requireLeader(await infoFromAnyReplica(api, stream)))
 
 /** Like `stateFromLeader`, but also accepts the state of a replica without a leader. */
 export const stateFromAnyReplica = async (
   api: JetStreamApi,
   stream: string,
-): Promise<StreamSummary> => toStreamSummary(await streamInfo(api, stream))
+): Promise<StreamSummary> => toStreamSummary(await infoFromAnyReplica(api, stream))
 
 /** Like `stateFromLeader`, but waits for a leader for up to a minute. */
 export const waitForState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
-  toStreamSummary(await waitForLeader(api, await streamInfo(api, stream)))
+  toStreamSummary(await waitForInfo(api, stream))
 
 export function toStreamSummary({config, state, cluster, created, ts}: Json): StreamSummary {
   const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}

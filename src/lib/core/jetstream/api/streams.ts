@@ -1,13 +1,19 @@
+// A replica without a leader answers STREAM.INFO too, with a state that may be old. After a
+// partition it can even answer before the leader does. So there are three ways to ask:
+// - `streamInfo` returns only the answer of a leader.
+// - `streamSettings` is for code that needs no state, and accepts any replica.
+// - `infoFromAnyReplica` is for displays, checks and repairs, which must work without a leader.
+
 import {CliError} from '#core/base/errors.ts'
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
-import type {JetStreamApi} from './api.ts'
-import {withErrorPrefix} from './api-error.ts'
+import {delay} from '#core/base/timer.ts'
+import {type JetStreamApi, RETRY_PAUSE_MS} from './api.ts'
+import {NoLeaderError, withErrorPrefix} from './api-error.ts'
 import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
 import {isOnline, markOffline, type Offline} from './offline.ts'
 import {checkComplete, describeMissing, type Listing, listUnreachable} from './pages.ts'
-import {findStream, type PickOptions} from './pick.ts'
 
 export type Transform = {src?: string; dest?: string}
 
@@ -102,6 +108,21 @@ export type StreamInfo = Json & {
   ts?: string
 }
 
+declare const FROM_LEADER: unique symbol
+
+/** Information with a current state. Only this may decide what is deleted. */
+export type LeaderInfo = StreamInfo & {[FROM_LEADER]: true}
+
+/** What any replica can say about a stream. */
+export type StreamSettings = Pick<StreamInfo, 'config' | 'created' | 'ts'>
+
+/** The only server of a stream counts as its leader. */
+export function isFromLeader(info: StreamInfo): info is LeaderInfo {
+  const {config, cluster} = info
+  const isSingle = Number(config.num_replicas ?? 1) === 1 && !cluster?.replicas
+  return !cluster?.name || isSingle || Boolean(cluster.leader)
+}
+
 export type ListedStream = StreamInfo | Offline<StreamInfo>
 
 /** Whether a stream has messages from before its creation: it is a mirror, or was restored. */
@@ -151,15 +172,48 @@ function readState(state: Json): StreamState {
   return {...state, ...counters, first_seq: count('first_seq'), last_seq: count('last_seq')}
 }
 
-/** @throws ApiError (3) if the stream does not exist */
-export async function streamInfo(
+/**
+ * The state may be old. test/conventions/layers.test.ts lists the files that may call this.
+ *
+ * @param options further members of the request, such as `subjects_filter`
+ * @throws ApiError (3) if the stream does not exist
+ */
+export async function infoFromAnyReplica(
   api: JetStreamApi,
   name: string,
   timeout?: number,
+  options?: object,
 ): Promise<StreamInfo> {
   checkName('stream', name)
-  return readStreamInfo(await api.request(`STREAM.INFO.${name}`, undefined, timeout))
+  return readStreamInfo(await api.request(`STREAM.INFO.${name}`, options, timeout))
 }
+
+/** @throws ApiError (3) if the stream does not exist */
+export const streamSettings = (api: JetStreamApi, name: string): Promise<StreamSettings> =>
+  infoFromAnyReplica(api, name)
+
+/**
+ * Waits for a leader until the timeout, unless the request is optional.
+ *
+ * @throws ApiError (3) if the stream does not exist; NoLeaderError (6)
+ */
+export async function streamInfo(
+  api: JetStreamApi,
+  name: string,
+  options?: object,
+): Promise<LeaderInfo> {
+  const deadline = performance.now() + api.timeout
+  for (;;) {
+    const info = await infoFromAnyReplica(api, name, api.timeout, options)
+    if (isFromLeader(info)) return info
+    if (api.isOptional || performance.now() > deadline) throw new NoLeaderError(`stream ${name}`)
+    await delay(RETRY_PAUSE_MS)
+  }
+}
+
+/** The given information if it is from a leader, and otherwise as `streamInfo`. */
+export const confirmByLeader = async (api: JetStreamApi, info: StreamInfo): Promise<LeaderInfo> =>
+  isFromLeader(info) ? info : streamInfo(api, info.config.name)
 
 /** Other accounts often export only what a mirror needs, and a leaf node may be offline. */
 const MAX_ORIGIN_WAIT_MS = 1000
@@ -178,21 +232,11 @@ export async function readOrigin(
 
   const prefix = mirrorOrSource.external?.api || api.prefix
   try {
-    return await streamInfo(api.asOptional.with({prefix, timeout}), mirrorOrSource.name)
+    return await infoFromAnyReplica(api.asOptional.with({prefix, timeout}), mirrorOrSource.name)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return undefined
   }
-}
-
-/** Information about the given stream, or about one selected from a list: see `pickStream`. */
-export async function pickStreamInfo(
-  api: JetStreamApi,
-  given: string | undefined,
-  options: PickOptions,
-): Promise<StreamInfo> {
-  const {name, infoResponse} = await findStream(api, given, options)
-  return infoResponse ? readStreamInfo(infoResponse) : streamInfo(api, name)
 }
 
 /**
@@ -202,7 +246,7 @@ export async function pickStreamInfo(
  * @throws ApiError (3)
  */
 export async function checkExists(api: JetStreamApi, name: string): Promise<void> {
-  await api.optional((api) => api.request(`STREAM.INFO.${name}`))
+  await api.optional((api) => streamSettings(api, name))
 }
 
 /** The names of all streams, or of those that store a subject, sorted. */

@@ -17,7 +17,7 @@ import {REPEAT_MS} from './repeat.ts'
 import {fitsResponse, getResponseLimit, mayCrossLeaf, requestLarge} from './response-size.ts'
 import {requestDetails} from './stream-details.ts'
 import {toStreamSummary} from './stream-state.ts'
-import {readStreamInfo, type StreamInfo} from './streams.ts'
+import {isFromLeader, type LeaderInfo, readStreamInfo, type StreamInfo} from './streams.ts'
 
 /** With this offset, the server counts the subjects and lists none. */
 const COUNT_ONLY_OFFSET = 2 ** 31 - 1
@@ -34,7 +34,7 @@ export type Subject = {name: string; messages: Integer}
 export type StreamNameOrInfo = string | StreamInfo
 
 export type SubjectList = {
-  info: StreamInfo
+  info: LeaderInfo
   /** The number of subjects that match the filter. */
   total: number
   /** All of them, or undefined if the list may be too large for a response. */
@@ -46,6 +46,12 @@ type Page = Required<SubjectList>
 
 export const sumMessages = (subjects: Subject[]): Integer =>
   subjects.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
+
+/** For information that was requested with `subjects_filter`. */
+export const countMessagesOfFilter = ({state}: LeaderInfo): Integer =>
+  Object.values(state.subjects ?? {})
+    .map(integerOrZero)
+    .reduce(plus, 0)
 
 /**
  * Lists the subjects of a stream, unless the response may be above `max_payload`. `subjects.ts` has
@@ -83,10 +89,10 @@ export async function requestSubjectsIfSmall(
 
 const withoutSubjects = ({info, total}: Page): SubjectList => ({info, total})
 
-/** The information about a stream, and the number of its subjects that match a filter. */
+/** The number of subjects that match a filter; undefined if a replica without a leader answers. */
 export async function countSubjects(api: JetStreamApi, stream: string, filter: string) {
-  const {info, total} = parsePage(await requestPage(api, stream, filter, COUNT_ONLY_OFFSET))
-  return {info, total}
+  const answer = await requestPageOnce(api, stream, filter, COUNT_ONLY_OFFSET)
+  return isFromLeader(readStreamInfo(answer)) ? parsePage(answer).total : undefined
 }
 
 /**
@@ -105,7 +111,7 @@ export async function requestAllSubjects(
 
 /** The information in the result is that of the first page. */
 async function requestAllPages(request: (offset: number) => Promise<Json>): Promise<Page> {
-  let firstPageInfo!: StreamInfo
+  let firstPageInfo!: LeaderInfo
   const fetch = async (offset: number) => {
     const answer = await request(offset)
     const page = parsePage(answer)
@@ -124,10 +130,11 @@ function requestPageOfUnknownSize(
   filter: string,
   offset: number,
 ): Promise<Json> {
-  const subject = `STREAM.INFO.${info.config.name}`
+  const {name} = info.config
+  const subject = `STREAM.INFO.${name}`
   const payload = {offset, subjects_filter: filter}
   return mayCrossLeaf(api, toStreamSummary(info))
-    ? requestDetails(api, info, () => requestLarge(api, subject, payload, 'select fewer subjects'))
+    ? requestDetails(api, name, () => requestLarge(api, subject, payload, 'select fewer subjects'))
     : requestPage(api, info, filter, offset)
 }
 
@@ -144,15 +151,25 @@ function estimateSize({total, subjects}: Page): number {
   return size + (total - subjects.length) * average * LENGTH_MARGIN
 }
 
-function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string, offset: number) {
-  const name = typeof stream === 'string' ? stream : stream.config.name
+const toName = (stream: StreamNameOrInfo) =>
+  typeof stream === 'string' ? stream : stream.config.name
+
+const requestPage = (api: JetStreamApi, stream: StreamNameOrInfo, filter: string, offset: number) =>
+  requestDetails(api, toName(stream), () => requestPageOnce(api, stream, filter, offset))
+
+/** Any replica can answer. */
+function requestPageOnce(
+  api: JetStreamApi,
+  stream: StreamNameOrInfo,
+  filter: string,
+  offset: number,
+) {
+  const name = toName(stream)
   checkName('stream', name)
   const subject = `STREAM.INFO.${name}`
   const knownInfo = typeof stream === 'string' ? undefined : stream
   const canRepeat = hasWildcard(filter) ? createLostResponseCheck(api, subject, knownInfo) : true
-  const request = () =>
-    api.request(subject, {offset, subjects_filter: filter}, api.timeout, canRepeat)
-  return knownInfo ? requestDetails(api, knownInfo, request) : request()
+  return api.request(subject, {offset, subjects_filter: filter}, api.timeout, canRepeat)
 }
 
 /**
@@ -190,8 +207,9 @@ function createLostResponseCheck(api: JetStreamApi, subject: string, knownInfo?:
   }
 }
 
+/** @param answer of a leader */
 function parsePage(answer: Json): Page {
-  const info = readStreamInfo(answer)
+  const info = readStreamInfo(answer) as LeaderInfo
   const subjects = Object.entries(info.state.subjects ?? {}).map(([name, messages]) => ({
     name,
     messages: integerOrZero(messages),

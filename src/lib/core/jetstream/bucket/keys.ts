@@ -1,7 +1,13 @@
 import type {HeaderList} from '#core/message/headers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
-import {bucketInfo, KV, toBucketName, toStreamName} from './kind.ts'
+import {
+  infoFromAnyReplica,
+  isFromLeader,
+  type LeaderInfo,
+  type StreamSettings,
+} from '../api/streams.ts'
+import {KV, readBucket, toBucketName, toStreamName} from './kind.ts'
 
 /** A key-value bucket (ADR-8), with the subjects of its keys. */
 export type Bucket = {
@@ -11,7 +17,9 @@ export type Bucket = {
   /** The beginning of the subjects of all keys. */
   prefix: string
   /** Missing if the user is not permitted to read it. */
-  info?: StreamInfo
+  info?: StreamSettings
+  /** The same with the state, if a leader has sent it. */
+  leaderInfo?: LeaderInfo
   /** The subject under which a key, or a pattern, is stored. */
   subject(key: string): string
   /** The subject to publish to, which differs for mirrors and other domains. */
@@ -29,6 +37,7 @@ function bucketWith(api: JetStreamApi, name: string, info?: StreamInfo, given?: 
     stream: toStreamName(KV, name),
     prefix,
     info,
+    leaderInfo: info && isFromLeader(info) ? info : undefined,
     subject: (key: string) => prefix + key,
     targetSubject: (key: string) => targetPrefix + key,
     keyOf: (subject: string) =>
@@ -38,12 +47,16 @@ function bucketWith(api: JetStreamApi, name: string, info?: StreamInfo, given?: 
 
 export const Bucket = {
   /**
-   * Looks up a bucket.
+   * Looks up a bucket. It does not wait for a leader.
    *
    * @throws NotFoundError (3) if it does not exist; UsageError for an invalid name
    */
   open: async (api: JetStreamApi, name: string) =>
-    bucketWith(api, name, await api.ifPermitted((api) => bucketInfo(api, KV, name))),
+    bucketWith(
+      api,
+      name,
+      await api.ifPermitted((api) => readBucket(api, KV, name, infoFromAnyReplica)),
+    ),
   /** @param prefix reads keys under another prefix than the configuration implies */
   of: (api: JetStreamApi, info: StreamInfo, prefix?: string): Bucket =>
     bucketWith(api, toBucketName(KV, info.config.name)!, info, prefix),

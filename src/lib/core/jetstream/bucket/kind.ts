@@ -19,7 +19,7 @@ import type {Announcement} from '../api/destructive/announcement.ts'
 import {purgeStream} from '../api/destructive/requests.ts'
 import {withDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'
-import {type StreamInfo, streamInfo, streamNames} from '../api/streams.ts'
+import {streamInfo, streamNames} from '../api/streams.ts'
 
 /** Key-value buckets (ADR-8) and object stores (ADR-20), which both keep their data in a stream. */
 export type BucketKind = {
@@ -107,12 +107,16 @@ export function describeOtherKind(name: string, streams: string[]): string | und
  *
  * @throws NotFoundError (3) if it does not exist; as checkBucket
  */
-export const bucketInfo = async (
+export const bucketInfo = (api: JetStreamApi, kind: BucketKind, bucket: string) =>
+  readBucket(api, kind, bucket, streamInfo)
+
+/** Like `bucketInfo`, with `streamSettings` or `infoFromAnyReplica`. */
+export const readBucket = async <Info>(
   api: JetStreamApi,
   kind: BucketKind,
   bucket: string,
-): Promise<StreamInfo> =>
-  withBucketNotFound(kind, bucket, streamInfo(api, toStreamName(kind, bucket)))
+  read: (api: JetStreamApi, stream: string) => Promise<Info>,
+): Promise<Info> => withBucketNotFound(kind, bucket, read(api, toStreamName(kind, bucket)))
 
 /** Replaces the error "stream not found" with "bucket not found". */
 export function withBucketNotFound<T>(

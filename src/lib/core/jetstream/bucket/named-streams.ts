@@ -4,10 +4,10 @@ import type {JetStreamApi} from '../api/api.ts'
 import {ifFound} from '../api/api-error.ts'
 import type {Listing} from '../api/pages.ts'
 import {
+  infoFromAnyReplica,
   type ListedStream,
   listReachableStreams,
   type StreamInfo,
-  streamInfo,
 } from '../api/streams.ts'
 import {KV, OBJECT} from './kind.ts'
 
@@ -40,7 +40,7 @@ async function findNamed(api: JetStreamApi, name: string): Promise<StreamInfo[]>
   let denial: unknown
   for (const stream of [name, KV.prefix + name, OBJECT.prefix + name]) {
     try {
-      const info = await ifFound(streamInfo(api, stream))
+      const info = await ifFound(infoFromAnyReplica(api, stream))
       if (info) found.push(info)
     } catch (error) {
       if (!api.isDeniedOrNotImported(error)) throw error

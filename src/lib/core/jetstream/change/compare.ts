@@ -14,7 +14,7 @@ import {ifOnline} from '../api/api-error.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import {accountInfo} from '../api/requirements.ts'
-import {hasOlderMessages, type StreamConfig, streamInfo} from '../api/streams.ts'
+import {hasOlderMessages, type StreamConfig, streamInfo, streamSettings} from '../api/streams.ts'
 import {toBucketName} from '../bucket/kind.ts'
 import {CONSUMER_FIELDS, DEFAULT_MAX_PENDING, deriveConsumer} from '../config/consumer-fields.ts'
 import {type Difference, listDifferences, sameValue} from '../config/fields.ts'
@@ -164,7 +164,7 @@ export async function compareConsumer(
 }
 
 const readStreamConfig = async (api: JetStreamApi, name: string) =>
-  (await api.ifPermitted((api) => ifOnline(streamInfo(api, name))))?.config
+  (await api.ifPermitted((api) => ifOnline(streamSettings(api, name))))?.config
 
 /**
  * The `max_ack_pending` that a consumer gets without a flag: the limit of its stream, or else the

@@ -3,7 +3,7 @@
 import {NS_PER_MS} from '#core/base/units.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {type StreamConfig, streamInfo} from '../api/streams.ts'
+import {type StreamConfig, streamSettings} from '../api/streams.ts'
 import {KV, toBucketName} from '../bucket/kind.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {toOriginApi} from '../loss/origins.ts'
@@ -26,7 +26,7 @@ export async function findMirrorTtlWarnings(
   if (!bucket || (mirror.external && !isDirect)) return []
 
   const originApi = toOriginApi(api.asOptional, mirror)
-  const origin = planned ?? (await ifSuccessful(streamInfo(originApi, mirror.name)))?.config
+  const origin = planned ?? (await ifSuccessful(streamSettings(originApi, mirror.name)))?.config
   if (!origin?.max_age || origin.subject_delete_marker_ttl || !origin.allow_direct) return []
   if (ttl && ttl <= origin.max_age) return []
 

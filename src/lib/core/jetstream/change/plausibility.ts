@@ -9,7 +9,7 @@ import {describeUnlikelySubject, guessSubjects} from '#core/message/unlikely-sub
 import {goDuration, shortList} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerConfig, listFilters} from '../api/consumers.ts'
-import {listStoredSubjects, type StreamConfig, streamInfo} from '../api/streams.ts'
+import {listStoredSubjects, type StreamConfig, streamSettings} from '../api/streams.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import type {Fields} from '../config/fields.ts'
 import {STREAM_FIELDS} from '../config/stream-fields.ts'
@@ -60,7 +60,7 @@ export async function readStreamForFilters(
 ): Promise<StreamConfig | undefined> {
   const known = ['>', ...listFilters(before)]
   if (listFilters(config).every((filter) => known.includes(filter))) return undefined
-  return (await ifSuccessful(streamInfo(api.asOptional, stream)))?.config
+  return (await ifSuccessful(streamSettings(api.asOptional, stream)))?.config
 }
 
 const MAX_SHOWN_SUBJECTS = 5

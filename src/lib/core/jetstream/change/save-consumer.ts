@@ -14,7 +14,7 @@ import {Announcement, type LossFlags} from '../api/destructive/announcement.ts'
 import {NO_LOSS} from '../api/destructive/loss.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import {isAnsweredByConnected, jetstreamHas} from '../api/requirements.ts'
-import type {StreamInfo} from '../api/streams.ts'
+import type {LeaderInfo} from '../api/streams.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import {type Difference, listDifferences} from '../config/fields.ts'
 import {forecastLoss, forecastSavedConsumer, isRiskyConfig} from '../loss/forecast.ts'
@@ -183,7 +183,7 @@ export async function editConsumer(
   {
     info: existing,
     parent: streamRequest,
-  }: {info: ConsumerInfo; parent?: Promise<StreamInfo | undefined>},
+  }: {info: ConsumerInfo; parent?: Promise<LeaderInfo | undefined>},
   wanted: WantedConsumer,
   flags: LossFlags & {interactive?: boolean},
 ): Promise<Edited<ConsumerInfo>> {

@@ -20,7 +20,13 @@ import {
 import {ErrorCode} from '../api/error-codes.ts'
 import {checkName} from '../api/name.ts'
 import {checkFeatures} from '../api/requirements.ts'
-import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
+import {
+  infoFromAnyReplica,
+  readStreamInfo,
+  type StreamConfig,
+  type StreamInfo,
+  streamInfo,
+} from '../api/streams.ts'
 import {CONSUMER_FIELDS, deriveConsumer} from '../config/consumer-fields.ts'
 import {isZero, listRequiredFeatures, sameValue} from '../config/fields.ts'
 import {toUpdatedConfig} from '../config/metadata.ts'
@@ -156,7 +162,7 @@ async function findIdenticalStream(
   // comparison only improves the error, so --minimal-requests may omit it.
   const isKnownToDiffer = isNameInUse && !hasSources && !wanted.bucket
   const lookupApi = api.with({need: isKnownToDiffer ? 'optional' : 'ifPermitted'})
-  const info = await ifSuccessful(streamInfo(lookupApi, wanted.config.name))
+  const info = await ifSuccessful(infoFromAnyReplica(lookupApi, wanted.config.name))
   if (!info) return undefined
 
   const comparing = checkSameStream(lookupApi, wanted, info.config, isKnownToDiffer)

@@ -9,7 +9,7 @@ import {isNotFound} from '../api/api-error.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import {consumerInfo} from '../api/consumers.ts'
 import {checkFeatures} from '../api/requirements.ts'
-import {streamInfo} from '../api/streams.ts'
+import {infoFromAnyReplica} from '../api/streams.ts'
 import {isMoveProgressing, listFollowers} from './cluster-info.ts'
 
 /** A replicated stream or consumer, or the meta group. */
@@ -38,7 +38,7 @@ export const streamGroup = (api: JetStreamApi, name: string): RaftGroup => ({
   requesting: (leader, size) =>
     `Requesting leader step down of "${leader}" for stream "${name}" in a ${size} peer cluster group`,
   subject: `STREAM.LEADER.STEPDOWN.${name}`,
-  cluster: async (timeout) => (await streamInfo(api, name, timeout)).cluster,
+  cluster: async (timeout) => (await infoFromAnyReplica(api, name, timeout)).cluster,
 })
 
 const POLL_MS = 50

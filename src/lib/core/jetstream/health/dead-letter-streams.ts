@@ -4,7 +4,13 @@ import type {JetStreamApi} from '../api/api.ts'
 import {ifFound} from '../api/api-error.ts'
 import {isOnline} from '../api/offline.ts'
 import {listUnreachable} from '../api/pages.ts'
-import {listReachableStreams, type StreamInfo, streamInfo} from '../api/streams.ts'
+import {
+  infoFromAnyReplica,
+  isFromLeader,
+  type LeaderInfo,
+  listReachableStreams,
+  type StreamInfo,
+} from '../api/streams.ts'
 import {DEAD_LETTER_SUBJECTS, DEFAULT_STORE, findMissingSubjects} from './dead-letters.ts'
 
 /**
@@ -29,13 +35,11 @@ export async function listDeadLetterStreams(api: JetStreamApi) {
  *
  * @throws CliError (9) if one of them cannot be reached
  */
-export async function deadLetterStreams(api: JetStreamApi): Promise<StreamInfo[]> {
+export async function deadLetterStreams(api: JetStreamApi): Promise<LeaderInfo[]> {
   try {
     const {stores, unreachable} = await listDeadLetterStreams(api)
     if (unreachable.length > 0) throw unreadable(unreachable.join('; '))
-    const online = stores.filter(isOnline)
-    for (const store of online) checkLeader(store)
-    return online
+    return stores.filter(isOnline).map(checkLeader)
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error
     // If it has all subjects, there can be no other stream with dead letters.
@@ -45,18 +49,14 @@ export async function deadLetterStreams(api: JetStreamApi): Promise<StreamInfo[]
   }
 }
 
-/** @throws CliError (9) if the stream has no leader; as streamInfo */
-export async function readStore(api: JetStreamApi, name: string): Promise<StreamInfo> {
-  const store = await streamInfo(api, name)
-  checkLeader(store)
-  return store
-}
+/** @throws CliError (9) if the stream has no leader; ApiError (3) if it does not exist */
+export const readStore = async (api: JetStreamApi, name: string): Promise<LeaderInfo> =>
+  checkLeader(await infoFromAnyReplica(api, name))
 
-/** Without a leader a replica answers, which may not have all messages. */
-function checkLeader({config, cluster}: StreamInfo): void {
-  if (cluster?.replicas?.length && !cluster.leader) {
-    throw unreadable(`stream ${config.name} has no leader`)
-  }
+/** Checks and reports also read dead letters, so this does not wait for a leader. */
+function checkLeader(store: StreamInfo): LeaderInfo {
+  if (isFromLeader(store)) return store
+  throw unreadable(`stream ${store.config.name} has no leader`)
 }
 
 function unreadable(reason: string): CliError {

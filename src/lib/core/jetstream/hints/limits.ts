@@ -3,7 +3,7 @@ import {shellLine} from '#core/base/text.ts'
 import {bytes, counted} from '#core/output/human.ts'
 import {findTierOrAccount, SEE_LIMITS} from '../api/account-limits.ts'
 import {accountInfo, jetstreamVersion, listTiers} from '../api/requirements.ts'
-import {type StreamConfig, streamInfo} from '../api/streams.ts'
+import {infoFromAnyReplica, type StreamConfig, streamSettings} from '../api/streams.ts'
 import {findBucketKind} from '../bucket/kind.ts'
 import {isFixed} from '../config/fixed.ts'
 import {either, ifSuccessful, inTime, type RequestFailure} from './failure.ts'
@@ -45,7 +45,7 @@ export async function explainFull({api, stream, description}: RequestFailure) {
   const name = stream.slice(kind?.prefix.length)
   const what = `${kind ? 'bucket' : 'stream'} ${name}`
   const edit = shellLine`nats ${kind?.topic ?? 'stream'} edit ${name} ${kind ? '--max-bucket-size' : flag!}`
-  const limit = Number((await inTime(streamInfo(api, stream)))?.config[field])
+  const limit = Number((await inTime(streamSettings(api, stream)))?.config[field])
   if (!(limit > 0)) return `${what} is full: raise its limit with ${edit} LIMIT`
 
   // The size of what was refused is unknown here.
@@ -75,7 +75,7 @@ export async function explainConsumerLimit(failure: RequestFailure): Promise<str
 /** Names the limit that was reached. The server's default is not in the info of a stream. */
 async function findConsumerLimit({api, stream}: RequestFailure): Promise<string> {
   const [{config, state}, account, version] = await allInOrder([
-    streamInfo(api, stream),
+    infoFromAnyReplica(api, stream),
     accountInfo(api),
     jetstreamVersion(api),
   ])

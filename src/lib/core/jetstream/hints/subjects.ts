@@ -6,7 +6,7 @@ import {isStderrDiscarded} from '#core/output/terminal.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {isName} from '../api/name.ts'
-import {streamInfo, streamNames} from '../api/streams.ts'
+import {streamNames, streamSettings} from '../api/streams.ts'
 import {findStreamBySubject} from '../publish/stream-lookup.ts'
 import {inTime} from './failure.ts'
 
@@ -49,7 +49,7 @@ export async function suggestStreamFlag(api: JetStreamApi, subject: string) {
 /** The hint for a subject that is the name of a stream, but that this stream does not store. */
 export async function suggestStreamSubjects(api: JetStreamApi, subject: string) {
   const stream = await findNamedStream(api, subject)
-  const info = stream && (await inTime(streamInfo(api.asOptional, stream)))
+  const info = stream && (await inTime(streamSettings(api.asOptional, stream)))
   if (!info) return undefined
 
   const subjects = info.config.subjects ?? []

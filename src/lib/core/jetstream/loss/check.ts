@@ -7,7 +7,7 @@ import {ifFound} from '../api/api-error.ts'
 import {consumerInfo} from '../api/consumers.ts'
 import type {Loss} from '../api/destructive/loss.ts'
 import type {ConsumerOperation, StreamOperation} from '../api/destructive/operation.ts'
-import {type StreamInfo, streamInfo} from '../api/streams.ts'
+import {type LeaderInfo, streamInfo} from '../api/streams.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import {listDifferences} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
@@ -29,7 +29,7 @@ export async function checkUnchanged(
   operation: StreamOperation | ConsumerOperation,
   announced: Loss,
   estimating = api,
-): Promise<StreamInfo | undefined> {
+): Promise<LeaderInfo | undefined> {
   const {kind, stream, consumer, before} = operation
   const info = await ifFound(streamInfo(api, stream))
   const existing =

@@ -21,7 +21,7 @@ import {
   NO_LOSS,
 } from '../api/destructive/loss.ts'
 import type {ConsumerOperation, ConsumerReset} from '../api/destructive/operation.ts'
-import type {StreamInfo} from '../api/streams.ts'
+import type {LeaderInfo} from '../api/streams.ts'
 import {keepsDeadMessages} from '../read/method.ts'
 import {isLower} from './limits.ts'
 import {
@@ -40,7 +40,7 @@ type ConsumerUpdate = ConsumerOperation & {before: ConsumerConfig; after: Consum
 export async function estimateConsumerLoss(
   api: JetStreamApi,
   operation: ConsumerOperation | ConsumerReset,
-  stream: StreamInfo,
+  stream: LeaderInfo,
 ): Promise<Loss> {
   switch (operation.action) {
     case 'create':
@@ -69,7 +69,7 @@ export const isTemporaryConsumer = ({durable_name, inactive_threshold}: Consumer
  * The data that is deleted with `count` consumers: their positions, and in a stream with retention
  * `interest` the messages that only they need.
  */
-export function estimateDeletedConsumers({config, state}: StreamInfo, count: number): Loss {
+export function estimateDeletedConsumers({config, state}: LeaderInfo, count: number): Loss {
   if (config.retention !== 'interest') return {messages: 0, positions: count}
   const loss =
     state.consumer_count === count
@@ -84,7 +84,7 @@ export function estimateDeletedConsumers({config, state}: StreamInfo, count: num
  */
 export async function estimateTemporaryConsumer(
   api: JetStreamApi,
-  stream: StreamInfo,
+  stream: LeaderInfo,
 ): Promise<Loss> {
   const {config, state} = stream
   if (config.retention !== 'interest' || state.messages === 0) return NO_LOSS
@@ -104,7 +104,7 @@ export async function estimateTemporaryConsumer(
 async function estimateUpdate(
   api: JetStreamApi,
   operation: ConsumerUpdate,
-  stream: StreamInfo,
+  stream: LeaderInfo,
 ): Promise<Loss> {
   const {before, after} = operation
   const threshold = after.inactive_threshold || stream.config.consumer_limits?.inactive_threshold
@@ -127,7 +127,7 @@ async function estimateUpdate(
 async function estimateFilterChange(
   api: JetStreamApi,
   update: ConsumerUpdate,
-  stream: StreamInfo,
+  stream: LeaderInfo,
 ): Promise<Loss> {
   const {config, state} = stream
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
@@ -143,7 +143,7 @@ async function estimateFilterChange(
 async function estimateInterestFilterChange(
   api: JetStreamApi,
   {before, after}: ConsumerUpdate,
-  stream: StreamInfo,
+  stream: LeaderInfo,
 ): Promise<Loss> {
   const gainsSubjects = selectsSubjectsBeyond(after, before)
   const losesSubjects = selectsSubjectsBeyond(before, after)
@@ -162,7 +162,7 @@ async function estimateInterestFilterChange(
 async function estimateWorkQueueFilterChange(
   api: JetStreamApi,
   {stream: name, consumer, before, after}: ConsumerUpdate,
-  stream: StreamInfo,
+  stream: LeaderInfo,
 ): Promise<Loss> {
   const gainsSubjects = selectsSubjectsBeyond(after, before)
   if (!gainsSubjects) return NO_LOSS
@@ -192,7 +192,7 @@ function selectsSubjectsBeyond(one: ConsumerConfig, other: ConsumerConfig): bool
 async function estimateReset(
   api: JetStreamApi,
   reset: ConsumerReset,
-  {config, state}: StreamInfo,
+  {config, state}: LeaderInfo,
 ): Promise<Loss> {
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
   const countBefore = (sequence: Integer) =>

@@ -1,13 +1,13 @@
 import type {JetStreamApi} from '../api/api.ts'
 import {addLosses, type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
-import type {StreamInfo, StreamSource} from '../api/streams.ts'
+import type {LeaderInfo, StreamSource} from '../api/streams.ts'
 import {listSubjectsIfCheap} from '../read/subjects.ts'
 import {estimatePublication, type Publication} from './publication.ts'
 import {listTransforms, readRoutes, SOURCE_HEADER_BYTES} from './routes.ts'
 import {applyTransform} from './transform.ts'
 
 /** A stream that another one copies from, and the API of its account and domain. */
-export type CopyOrigin = {origin: StreamInfo; originApi: JetStreamApi}
+export type CopyOrigin = {origin: LeaderInfo; originApi: JetStreamApi}
 
 /**
  * The messages that limits delete when a stream copies those of a new source: its own limits, and
@@ -18,7 +18,7 @@ export type CopyOrigin = {origin: StreamInfo; originApi: JetStreamApi}
  */
 export async function estimateCopies(
   api: JetStreamApi,
-  target: StreamInfo,
+  target: LeaderInfo,
   sources: StreamSource[],
   {origin, originApi}: CopyOrigin,
 ): Promise<Loss> {

@@ -1,7 +1,7 @@
 import type {JetStreamApi} from '../api/api.ts'
 import {addLosses, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import type {Operation, StreamOperation} from '../api/destructive/operation.ts'
-import type {StreamInfo} from '../api/streams.ts'
+import type {LeaderInfo} from '../api/streams.ts'
 import {estimateConsumerLoss} from './consumers.ts'
 import {estimateNewLimits} from './limits.ts'
 import {estimateOriginLoss} from './origins.ts'
@@ -14,7 +14,7 @@ import {estimateOriginLoss} from './origins.ts'
 export async function estimateLoss(
   api: JetStreamApi,
   operation: Operation,
-  info: StreamInfo | undefined,
+  info: LeaderInfo | undefined,
 ): Promise<Loss> {
   if (operation.kind === 'consumer') {
     return info ? estimateConsumerLoss(api, operation, info) : NO_LOSS
@@ -26,7 +26,7 @@ export async function estimateLoss(
 async function estimateOwnLoss(
   api: JetStreamApi,
   operation: StreamOperation,
-  info: StreamInfo,
+  info: LeaderInfo,
 ): Promise<Loss> {
   switch (operation.action) {
     case 'create':

@@ -10,7 +10,7 @@ import {
   NO_LOSS,
 } from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'
-import type {StreamConfig, StreamInfo} from '../api/streams.ts'
+import type {LeaderInfo, StreamConfig} from '../api/streams.ts'
 import {sameValue} from '../config/fields.ts'
 import {getMessage} from '../read/get.ts'
 import {listSubjectsIfCheap} from '../read/subjects.ts'
@@ -23,7 +23,7 @@ const EXPIRING_SOON = 10 * 60_000
 /** What servers delete from a stream after its update, as tested with 2.9, 2.10 and 2.15. */
 export async function estimateNewLimits(
   api: JetStreamApi,
-  info: StreamInfo,
+  info: LeaderInfo,
   after: StreamConfig,
 ): Promise<Loss> {
   const {config, state} = info
@@ -101,7 +101,7 @@ export const isLower = (
  */
 async function countAboveLimit(
   api: JetStreamApi,
-  info: StreamInfo,
+  info: LeaderInfo,
   limit: Integer,
 ): Promise<Integer | undefined> {
   const {state} = info
@@ -120,7 +120,7 @@ async function countAboveLimit(
  */
 async function estimateExpiring(
   api: JetStreamApi,
-  {config, state, ts}: StreamInfo,
+  {config, state, ts}: LeaderInfo,
   maxAge: Integer,
 ): Promise<Loss> {
   const expiredBefore = serverClock({ts}) - Number(maxAge) / 1e6

@@ -8,8 +8,8 @@ import {formatOrigin} from '../api/domains.ts'
 import {isSystemStream} from '../api/name.ts'
 import {
   isNamed,
+  type LeaderInfo,
   type StreamConfig,
-  type StreamInfo,
   type StreamSource,
   streamInfo,
 } from '../api/streams.ts'
@@ -50,7 +50,7 @@ export function listAddedOrigins(
 export async function estimateOriginLoss(
   api: JetStreamApi,
   {action, before, after}: StreamOperation,
-  info: StreamInfo | undefined,
+  info: LeaderInfo | undefined,
 ): Promise<Loss> {
   const added = listAddedOrigins(after, before)
   // An origin whose settings change counts as added, but not as removed.
@@ -145,7 +145,7 @@ async function estimateAddedOrigin(
 async function estimateRemovedOrigin(
   {origin, originApi}: CopyOrigin,
   source: StreamSource,
-  copy: StreamInfo | undefined,
+  copy: LeaderInfo | undefined,
 ): Promise<Loss> {
   const name = formatOrigin(source)
   if (origin.config.retention !== 'interest') return NO_LOSS
@@ -163,7 +163,7 @@ async function estimateRemovedOrigin(
 /** What an interest stream loses when the consumer that copies from it is deleted. */
 async function estimateEndOfConsumer(
   api: JetStreamApi,
-  origin: StreamInfo,
+  origin: LeaderInfo,
   name: string,
 ): Promise<Loss> {
   const {messages} = await estimateTemporaryConsumer(api, origin)

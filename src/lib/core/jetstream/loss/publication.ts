@@ -9,8 +9,7 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'
-import {waitForLeader} from '../api/stream-state.ts'
-import type {StreamConfig, StreamInfo} from '../api/streams.ts'
+import type {LeaderInfo, StreamConfig} from '../api/streams.ts'
 import {readSlice} from '../read/reader.ts'
 import {listSubjectsIfCheap} from '../read/subjects.ts'
 import type {Routes} from './routes.ts'
@@ -24,14 +23,14 @@ export type Publication = {
   /** Bytes of the headers and body of each message. */
   size: number
   /** The stream that copies the messages from a source, if they are not published. */
-  copiedBy?: StreamInfo
+  copiedBy?: LeaderInfo
 }
 
 export type Limit = 'max_msgs' | 'max_bytes' | 'max_msgs_per_subject'
 
 /** What the limits of a stream do when new messages arrive. */
 export type StreamEffect = {
-  stream: StreamInfo
+  stream: LeaderInfo
   /** The existing messages that it deletes. */
   loss: Loss
   /** The limits that make it delete existing or new messages. */
@@ -66,7 +65,7 @@ export function estimatePublication(
   publications: Iterable<Publication>,
   removed = new Map<string, Publication[]>(),
 ): Promise<StreamEffect[]> {
-  const arrivals = new Map<StreamInfo, Arrival>()
+  const arrivals = new Map<LeaderInfo, Arrival>()
   for (const {subject: published, messages, size, copiedBy} of publications) {
     if (messages === 0) continue
 
@@ -137,7 +136,7 @@ const amountAboveLimit = (value: number, limit: Integer = 0) =>
 
 async function estimateEffect(
   api: JetStreamApi,
-  stream: StreamInfo,
+  stream: LeaderInfo,
   {added, isCertain}: Arrival,
   removed: Publication[],
 ): Promise<StreamEffect> {
@@ -201,7 +200,7 @@ async function estimateEffect(
  */
 async function countDeletedDespiteDiscardNew(
   api: JetStreamApi,
-  stream: StreamInfo,
+  stream: LeaderInfo,
   excessBytes: number,
 ) {
   if (excessBytes <= 0 || (await jetstreamHas(api, 'keepsWithDiscardNew'))) return 0
@@ -228,7 +227,7 @@ type SubjectLimitEffect = {
 
 async function estimateSubjectLimit(
   api: JetStreamApi,
-  stream: StreamInfo,
+  stream: LeaderInfo,
   publications: Publication[],
   removed: Map<string, Amount>,
 ): Promise<SubjectLimitEffect> {
@@ -303,7 +302,7 @@ function countReplaceable(
  * The number of messages on each subject that matches one of the patterns, and possibly on others.
  * Undefined if there are too many subjects to count.
  */
-async function countBySubject(api: JetStreamApi, stream: StreamInfo, patterns: string[]) {
+async function countBySubject(api: JetStreamApi, stream: LeaderInfo, patterns: string[]) {
   if (stream.state.messages === 0) return new Map<string, number>()
   const filters = patterns.length > MAX_COUNT_REQUESTS ? [commonPattern(patterns)] : patterns
   const lists = await mapConcurrently(filters, CONCURRENCY.scans, (filter) =>
@@ -316,11 +315,11 @@ async function countBySubject(api: JetStreamApi, stream: StreamInfo, patterns: s
 /** How many of the oldest messages of a stream are needed to free some bytes, at most. */
 async function countOldestToFree(
   api: JetStreamApi,
-  info: StreamInfo,
+  info: LeaderInfo,
   bytes: number,
 ): Promise<number> {
   if (bytes === 0) return 0
-  const {config, state} = await waitForLeader(api, info)
+  const {config, state} = info
   if (bytes >= state.bytes) return Number(state.messages)
 
   // A subject has at least one character.

@@ -13,29 +13,28 @@ import type {PurgeSelection} from '../api/destructive/requests.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import {canListDeleted} from '../api/response-size.ts'
 import {infoWithDeleted} from '../api/stream-details.ts'
-import {isLeaderless, stateFromLeader, waitForLeader} from '../api/stream-state.ts'
-import type {StreamInfo} from '../api/streams.ts'
+import {stateFromLeader} from '../api/stream-state.ts'
+import type {LeaderInfo} from '../api/streams.ts'
 import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
 import {countMessages} from '../read/subjects.ts'
 
 /** How many sequences between the first and the last one have no message. */
-const countDeletedSequences = ({state}: StreamInfo): Integer =>
+const countDeletedSequences = ({state}: LeaderInfo): Integer =>
   minus(plus(minus(state.last_seq, state.first_seq), 1), state.messages)
 
 /**
  * Changes a selection that an older server would misread in a stream with deleted messages.
  *
- * @throws CliError (4) if that needs messages that the user may not read; as waitForLeader
+ * @throws CliError (4) if that needs messages that the user may not read
  */
 export async function correctSelection(
   api: JetStreamApi,
-  info: StreamInfo,
+  info: LeaderInfo,
   selection: PurgeSelection,
 ): Promise<PurgeSelection> {
   if (!(await isMisread(api, info, selection))) return selection
-  if (isLeaderless(info)) return correctSelection(api, await waitForLeader(api, info), selection)
 
   const seq =
     (await findStartByGaps(api, info, selection)) ??
@@ -62,15 +61,14 @@ export async function correctSelection(
  */
 async function isMisread(
   api: JetStreamApi,
-  info: StreamInfo,
+  info: LeaderInfo,
   {filter = '>', seq, keep}: PurgeSelection,
 ): Promise<boolean> {
   const {config, state, ts} = info
   if (filter !== '>') return false
 
   const hasGaps = countDeletedSequences(info) > 0
-  // A replica without a leader may not know of the gaps.
-  const keepIsMiscounted = keep ? isLeaderless(info) || (hasGaps && keep < state.messages) : false
+  const keepIsMiscounted = keep ? hasGaps && keep < state.messages : false
   // File streams are right since 2.10, which is also the first version that reports its time.
   if (config.storage !== 'memory') return keepIsMiscounted && !ts
 
@@ -84,12 +82,12 @@ async function isMisread(
 /** The first sequence to keep, if the server lists all deleted ones. This reads no message. */
 async function findStartByGaps(
   api: JetStreamApi,
-  known: StreamInfo,
+  known: LeaderInfo,
   {seq, keep = 0}: PurgeSelection,
 ): Promise<Integer | undefined> {
   if (seq && seq <= known.state.first_seq) return known.state.first_seq
   if (!canListDeleted(api, countDeletedSequences(known), known.state.last_seq)) return undefined
-  const info = await infoWithDeleted(api, known)
+  const info = await infoWithDeleted(api, known.config.name)
   const deleted = (info.state.deleted ?? []).toSorted(compareValues)
   // Server 2.9, which reports no time, never lists the last sequence of a memory stream.
   const omitsLast = !info.ts && info.config.storage === 'memory'
@@ -113,7 +111,7 @@ async function findStartByGaps(
 /** The first sequence to keep, found by reading messages. The empty lists mean "all subjects". */
 async function findStartByReading(
   api: JetStreamApi,
-  {config: {name, storage}, state}: StreamInfo,
+  {config: {name, storage}, state}: LeaderInfo,
   {seq, keep}: PurgeSelection,
 ): Promise<Integer> {
   const findNextStored = async (from: Integer) => {
@@ -130,13 +128,10 @@ async function findStartByReading(
 /** The number of messages that a purge deletes. */
 export async function countPurged(
   api: JetStreamApi,
-  info: StreamInfo,
+  info: LeaderInfo,
   {filter: subject, seq, keep = 0}: PurgeSelection,
   reporter: Reporter,
 ): Promise<Integer> {
-  if (isLeaderless(info)) {
-    reporter.warn(`${info.config.name} has no leader, so it may have more messages than counted`)
-  }
   if (seq !== undefined) return countUntil(api, info, {subject, end: minus(seq, 1)}, reporter)
   const count =
     subject === undefined ? info.state.messages : await countMessages(api, info, subject, reporter)
@@ -146,7 +141,7 @@ export async function countPurged(
 /** The number of messages up to a sequence. */
 async function countUntil(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
+  {config, state}: LeaderInfo,
   {subject, end}: {subject?: string; end: Integer},
   reporter: Reporter,
 ): Promise<Integer> {

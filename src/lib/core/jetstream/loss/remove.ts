@@ -5,8 +5,13 @@ import {isNotFound, isOffline, isTemporary, isUnreachable} from '../api/api-erro
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {deleteStream} from '../api/destructive/requests.ts'
 import type {Need} from '../api/permissions.ts'
-import {isLeaderless} from '../api/stream-state.ts'
-import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../api/streams.ts'
+import {
+  infoFromAnyReplica,
+  isFromLeader,
+  type StreamConfig,
+  type StreamInfo,
+  streamNames,
+} from '../api/streams.ts'
 
 /** Short, because a stream without a leader never responds, and can be deleted nevertheless. */
 const MAX_WAIT_MS = 1000
@@ -14,7 +19,7 @@ const MAX_WAIT_MS = 1000
 /** ` with 34 messages (12 KiB)`; empty if the state of the stream is unknown. */
 export function describeStreamContent(info: StreamInfo | undefined): string {
   if (!info) return ''
-  const doubt = isLeaderless(info) ? '; no leader, so there may be more' : ''
+  const doubt = isFromLeader(info) ? '' : '; no leader, so there may be more'
   return ` with ${counted(info.state.messages, 'message')} (${bytes(info.state.bytes)}${doubt})`
 }
 
@@ -31,7 +36,11 @@ export async function inspectForRemoval(
   need: Need = 'safetyCheck',
 ): Promise<{info?: StreamInfo; content: string; isDown?: boolean}> {
   try {
-    const info = await streamInfo(api.with({need}), name, Math.min(api.timeout, MAX_WAIT_MS))
+    const info = await infoFromAnyReplica(
+      api.with({need}),
+      name,
+      Math.min(api.timeout, MAX_WAIT_MS),
+    )
     return {info, content: describeStreamContent(info)}
   } catch (error) {
     if (isNotFound(error) && !(await isNameReserved(api, name))) throw error

@@ -9,7 +9,7 @@ import type {ClusterInfo} from '../api/cluster.ts'
 import {listReachableConsumers} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
 import {type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
-import {type StreamInfo, streamInfo} from '../api/streams.ts'
+import {infoFromAnyReplica, isFromLeader, type LeaderInfo, type StreamInfo} from '../api/streams.ts'
 import {listFollowers} from '../cluster/cluster-info.ts'
 import {toServerHash} from '../cluster/hash.ts'
 import {listServers} from '../cluster/move/peers.ts'
@@ -22,6 +22,11 @@ const POLL_UNTIL_CURRENT = {timeout: 1000, interval: 100}
 const CONFIRM_MS = 1000
 /** Followers answer their leader this often. */
 const HEARTBEAT_MS = 1000
+
+const UNCHECKED_MOVE: Loss = {
+  ...NO_LOSS,
+  unchecked: 'whether this deletes messages that consumers gave up on',
+}
 
 export type ReplicaForecast = Forecast & {
   /** Whether no other server is known to have all messages. */
@@ -58,11 +63,8 @@ export async function forecastRemovedReplica(
     }
 
     const consumers = await findLostConsumers(api, info, peer)
-    return {
-      ...forecastOf({...(await estimateMove(api, info)), ...consumers}),
-      isOnlyCopy: false,
-      info,
-    }
+    const moved = isFromLeader(info) ? await estimateMove(api, info) : UNCHECKED_MOVE
+    return {...forecastOf({...moved, ...consumers}), isOnlyCopy: false, info}
   } catch (error) {
     if (isNotFound(error) || !(error instanceof CliError)) throw error
     const loss = {...NO_LOSS, unchecked: `what is lost: ${error.message}`}
@@ -83,10 +85,14 @@ async function readConfirmedState(
 ): Promise<StreamInfo> {
   // Until a stream has noticed that its leader has crashed, nobody responds.
   const ask = () =>
-    retry((attempt) => streamInfo(api, stream, Math.min(api.timeout, attempt * FIRST_TIMEOUT_MS)), {
-      ...RETRY_UNTIL_ELECTED,
-      shouldRetry: (error) => !force && isSilent(error) && !isOffline(error),
-    })
+    retry(
+      (attempt) =>
+        infoFromAnyReplica(api, stream, Math.min(api.timeout, attempt * FIRST_TIMEOUT_MS)),
+      {
+        ...RETRY_UNTIL_ELECTED,
+        shouldRetry: (error) => !force && isSilent(error) && !isOffline(error),
+      },
+    )
   // The only follower of a busy stream is often behind for a moment.
   const read = () =>
     poll(ask, {
@@ -111,11 +117,10 @@ async function readConfirmedState(
 export async function forecastMove(
   api: JetStreamApi,
   stream: string,
-  info: StreamInfo | undefined,
+  info: LeaderInfo | undefined,
 ): Promise<Forecast> {
   const loss = info && (await api.safetyCheck((api) => estimateMove(api, info)))
-  const unknown = {...NO_LOSS, unchecked: 'whether this deletes messages that consumers gave up on'}
-  return toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss ?? unknown)
+  return toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss ?? UNCHECKED_MOVE)
 }
 
 const isPeer = (server: string | undefined, peer: string): boolean =>

@@ -4,7 +4,7 @@ import type {JetStreamApi} from '../api/api.ts'
 import {listFilters, listReachableConsumers} from '../api/consumers.ts'
 import {type Loss, lossOfAtMost, mergeLosses, NO_LOSS} from '../api/destructive/loss.ts'
 import {isOnline} from '../api/offline.ts'
-import type {StreamInfo} from '../api/streams.ts'
+import type {LeaderInfo} from '../api/streams.ts'
 import {sumMessages} from '../api/subject-list.ts'
 import {listSubjectsIfCheap} from '../read/subjects.ts'
 
@@ -16,7 +16,7 @@ export const GIVEN_UP = 'messages that consumers gave up on'
 /** The number of messages on some subjects; all messages if there are too many subjects to count. */
 export async function countSelected(
   api: JetStreamApi,
-  info: StreamInfo,
+  info: LeaderInfo,
   selects: (subject: string) => boolean,
 ): Promise<Integer> {
   const {messages} = info.state
@@ -28,7 +28,7 @@ export async function countSelected(
  * An interest stream can hold messages that no consumer selects, for example from the time when it
  * had another retention. It can then lose all messages when its consumers change.
  */
-export async function estimateUnwanted(api: JetStreamApi, stream: StreamInfo): Promise<Loss> {
+export async function estimateUnwanted(api: JetStreamApi, stream: LeaderInfo): Promise<Loss> {
   const {config, state} = stream
   if (config.retention !== 'interest' || state.messages === 0) return NO_LOSS
 
@@ -44,7 +44,7 @@ export async function estimateUnwanted(api: JetStreamApi, stream: StreamInfo): P
 /** A new replica of a consumer does not know which messages failed, and takes them as acknowledged. */
 export async function estimateGivenUp(
   api: JetStreamApi,
-  {config, state}: StreamInfo,
+  {config, state}: LeaderInfo,
 ): Promise<Loss> {
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
 
@@ -59,7 +59,7 @@ export async function estimateGivenUp(
 }
 
 /** What a stream can lose when it gets a replica on another server. */
-export async function estimateMove(api: JetStreamApi, stream: StreamInfo): Promise<Loss> {
+export async function estimateMove(api: JetStreamApi, stream: LeaderInfo): Promise<Loss> {
   const losses = [await estimateGivenUp(api, stream), await estimateUnwanted(api, stream)]
   return mergeLosses(losses, stream.state.messages)
 }

@@ -9,9 +9,11 @@ import {isOnline} from '../api/offline.ts'
 import {listUnreachable} from '../api/pages.ts'
 import {describeRefusal} from '../api/permissions.ts'
 import {
+  confirmByLeader,
+  isFromLeader,
+  type LeaderInfo,
   listReachableStreams,
   type StreamConfig,
-  type StreamInfo,
   type StreamSource,
   streamInfo,
   type Transform,
@@ -20,7 +22,7 @@ import {applyTransform} from './transform.ts'
 
 /** A stream that stores a published message. */
 export type Destination = {
-  stream: StreamInfo
+  stream: LeaderInfo
   /**
    * The subject in that stream. It has wildcards if the published one has some, or a transform is
    * random.
@@ -62,11 +64,11 @@ export class Routes {
    * known.
    */
   readonly gaps: string[]
-  private readonly byName = new Map<string, StreamInfo>()
-  private readonly bySubject = new SubjectIndex<{stream: StreamInfo; pattern: string}>()
-  private readonly copiersByOrigin = new Map<string, {stream: StreamInfo; source: StreamSource}[]>()
+  private readonly byName = new Map<string, LeaderInfo>()
+  private readonly bySubject = new SubjectIndex<{stream: LeaderInfo; pattern: string}>()
+  private readonly copiersByOrigin = new Map<string, {stream: LeaderInfo; source: StreamSource}[]>()
 
-  constructor(api: JetStreamApi, streams: StreamInfo[], gaps: string[] = []) {
+  constructor(api: JetStreamApi, streams: LeaderInfo[], gaps: string[] = []) {
     this.api = api
     this.gaps = gaps
     for (const stream of streams) {
@@ -83,7 +85,7 @@ export class Routes {
     }
   }
 
-  stream(name: string): StreamInfo | undefined {
+  stream(name: string): LeaderInfo | undefined {
     return this.byName.get(name)
   }
 
@@ -96,7 +98,7 @@ export class Routes {
   }
 
   /** `stream`, which has copied a message from a source, and the streams that get it from there. */
-  findFrom(stream: StreamInfo, subject: string): Destination[] {
+  findFrom(stream: LeaderInfo, subject: string): Destination[] {
     return this.appendDownstream(
       applyStreamTransform(stream, subject, {isCertain: true, addedBytes: 0}),
     )
@@ -168,7 +170,7 @@ type Route = Omit<Destination, 'stream' | 'subject'>
  * Applies the transform of the stream itself, which comes after that of a source. If it matches
  * only a part of a subject with wildcards, there are two destinations, and neither is certain.
  */
-function applyStreamTransform(stream: StreamInfo, subject: string, route: Route): Destination[] {
+function applyStreamTransform(stream: LeaderInfo, subject: string, route: Route): Destination[] {
   const transform = stream.config.subject_transform
   const filter = transform?.src || '>'
   if (!transform || !overlap(filter, subject)) return [{...route, stream, subject}]
@@ -181,7 +183,7 @@ function applyStreamTransform(stream: StreamInfo, subject: string, route: Route)
   }))
 }
 
-function hasComeThrough(destination: Destination | undefined, stream: StreamInfo): boolean {
+function hasComeThrough(destination: Destination | undefined, stream: LeaderInfo): boolean {
   return (
     destination !== undefined &&
     (destination.stream === stream || hasComeThrough(destination.from, stream))
@@ -203,5 +205,13 @@ export async function readRoutes(api: JetStreamApi, names: string[] = []): Promi
   }
 
   const gaps = listUnreachable(listing).map(([name, reason]) => `stream ${name} ${reason}`)
-  return new Routes(api, listing.items.filter(isOnline), gaps)
+  const streams: LeaderInfo[] = []
+  for (const info of listing.items.filter(isOnline)) {
+    const {name} = info.config
+    // Only a stream that the caller names is worth waiting for.
+    if (names.includes(name)) streams.push(await confirmByLeader(api, info))
+    else if (isFromLeader(info)) streams.push(info)
+    else gaps.push(`stream ${name} has no leader`)
+  }
+  return new Routes(api, streams, gaps)
 }

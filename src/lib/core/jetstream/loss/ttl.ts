@@ -5,8 +5,7 @@ import {SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
-import {waitForLeader} from '../api/stream-state.ts'
-import type {StreamInfo} from '../api/streams.ts'
+import type {LeaderInfo} from '../api/streams.ts'
 
 /** The maximum number of messages whose headers are read. */
 const MAX_READ = 100_000
@@ -16,8 +15,8 @@ const OLD_TTL = 'messages that have a Nats-TTL header already'
  * With `allow_msg_ttl`, the TTLs of stored messages begin to apply. A stream has such messages from
  * its sources, or from servers before 2.11.
  */
-export async function estimateOldTtls(api: JetStreamApi, info: StreamInfo): Promise<Loss> {
-  const {config, state, ts} = await waitForLeader(api, info)
+export async function estimateOldTtls(api: JetStreamApi, info: LeaderInfo): Promise<Loss> {
+  const {config, state, ts} = info
   if (state.messages > MAX_READ) {
     if (config.mirror || config.sources?.length) return lossOfAtMost(state.messages, OLD_TTL)
     return {...NO_LOSS, unchecked: `whether ${formatNumber(state.messages)} messages have old TTLs`}

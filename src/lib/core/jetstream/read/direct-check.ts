@@ -5,7 +5,7 @@
 import {type Integer, minInteger, minus} from '#core/base/integers.ts'
 import {canListDeleted} from '../api/response-size.ts'
 import type {StreamSummary} from '../api/stream-state.ts'
-import {readStreamInfo} from '../api/streams.ts'
+import {infoFromAnyReplica, isFromLeader} from '../api/streams.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import type {DirectMessage} from './direct-message.ts'
 import {type GetTarget, ignoreUnavailable, sendDirect} from './get-source.ts'
@@ -15,7 +15,7 @@ import type {MessageQuery} from './stored-message.ts'
 export class DirectCheck {
   private readonly source: GetTarget
   /** Concurrent checks share this request. */
-  private findingNewest: Promise<Integer> | undefined
+  private findingNewest: Promise<Integer | undefined> | undefined
 
   constructor(source: GetTarget) {
     this.source = source
@@ -57,7 +57,8 @@ export class DirectCheck {
       this.findingNewest ??= findNewest(this.source, lastSequence).finally(() => {
         this.findingNewest = undefined
       })
-      return (await this.findingNewest) < seq
+      const newest = await this.findingNewest
+      return newest !== undefined && newest < seq
     }
 
     const last = await this.getNeighbour({last_by_subj: subject})
@@ -65,11 +66,10 @@ export class DirectCheck {
     return last.stream === this.source.stream && last.delivered.sequence < seq
   }
 
-  /** False if the user may not ask for the state of the stream. */
+  /** False if the user may not ask for the state of the stream, or no leader has answered. */
   private async isSubjectEmpty(subject: string): Promise<boolean> {
     const {api, stream} = this.source
-    const counted = await api.ifPermitted((api) => countSubjects(api, stream, subject))
-    return counted?.total === 0
+    return (await api.ifPermitted((api) => countSubjects(api, stream, subject))) === 0
   }
 
   /** Undefined if no message is found, and also if the direct get is not possible. */
@@ -78,11 +78,11 @@ export class DirectCheck {
   }
 }
 
-/** The newest sequence up to `last` whose message is not deleted, or 0. */
-async function findNewest({api, stream}: GetTarget, last: Integer): Promise<Integer> {
-  const {state} = readStreamInfo(
-    await api.request(`STREAM.INFO.${stream}`, {deleted_details: true}),
-  )
+/** The newest sequence up to `last` whose message is not deleted, or 0. Undefined without a leader. */
+async function findNewest({api, stream}: GetTarget, last: Integer): Promise<Integer | undefined> {
+  const info = await infoFromAnyReplica(api, stream, api.timeout, {deleted_details: true})
+  if (!isFromLeader(info)) return undefined
+  const {state} = info
   const deleted = new Set(Array.isArray(state.deleted) ? state.deleted : [])
   let newest = minInteger(last, state.last_seq)
   while (deleted.has(newest)) newest = minus(newest, 1)

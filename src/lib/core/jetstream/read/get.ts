@@ -165,6 +165,6 @@ export async function hasMessage(
     canListDeleted(api, info.state.num_deleted ?? 0, summary.lastSequence)
   if (!usesState) return (await getMessage(api, name, {seq}, summary)) !== undefined
 
-  const {state} = await infoWithDeleted(api, info)
+  const {state} = await infoWithDeleted(api, info.config.name)
   return seq >= state.first_seq && seq <= state.last_seq && !state.deleted?.includes(seq)
 }

@@ -21,11 +21,11 @@ import {
 import {
   isBucket,
   type StreamSummary,
+  stateFromAnyReplica,
   stateFromLeader,
-  toStreamSummary,
 } from '../api/stream-state.ts'
 import {streamInfo} from '../api/streams.ts'
-import {countSubjects} from '../api/subject-list.ts'
+import {countMessagesOfFilter} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
 import {type DirectMessage, getDirect, toStoredMessage} from './direct-message.ts'
 import {refuseOversized} from './oversized.ts'
@@ -125,9 +125,7 @@ export class LeafGetter {
     const {api, stream, shared} = this
     this.hasRequestedState = shared.stateRequest === undefined
     // Other getters wait for the same request, so the signal of this one must not abort it.
-    shared.stateRequest ??= api.unaborted.safetyCheck((api) =>
-      streamInfo(api, stream).then(toStreamSummary),
-    )
+    shared.stateRequest ??= api.unaborted.safetyCheck((api) => stateFromAnyReplica(api, stream))
     try {
       return await shared.stateRequest
     } catch (error) {
@@ -218,16 +216,16 @@ export class LeafGetter {
    */
   private async confirmWithLeader(query: MessageQuery, message: DirectMessage) {
     let newest = toStoredMessage(message)
-    const leaderCount = await this.api.ifPermitted((api) =>
-      countSubjects(api, this.stream, newest.subject),
+    const info = await this.api.ifPermitted((api) =>
+      streamInfo(api, this.stream, {subjects_filter: newest.subject}),
     )
     const isDeleted =
-      leaderCount && (leaderCount.total === 0 || newest.seq < leaderCount.info.state.first_seq)
+      info && (countMessagesOfFilter(info) === 0 || newest.seq < info.state.first_seq)
     if (!('last_by_subj' in query)) return isDeleted ? this.askLeaderOnce(query) : newest
 
     // The recursion ends, because each step is a query by sequence, which returns above. If the
     // user may not ask for the last sequence, there is only one step.
-    const searchEnd: Integer = leaderCount?.info.state.last_seq ?? plus(newest.seq, 1)
+    const searchEnd: Integer = info?.state.last_seq ?? plus(newest.seq, 1)
     while (newest.seq < searchEnd) {
       const next = await this.fromLeader({
         seq: plus(newest.seq, 1),

@@ -1,7 +1,7 @@
-import {type Integer, integerOrZero, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {toStreamSummary} from '../api/stream-state.ts'
-import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
+import {infoFromAnyReplica, isFromLeader} from '../api/streams.ts'
+import {countMessagesOfFilter} from '../api/subject-list.ts'
 import {mayDisconnectLeaf} from './get.ts'
 import {askLeaderOrReplica, isDeniedOrAbsent, sendDirect} from './get-source.ts'
 import {Getter} from './getter.ts'
@@ -38,9 +38,8 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
   const state = info && toStreamSummary(info)
 
   const get = async () => {
-    // Without a leader, a replica can respond with its own state.
-    const isFromLeader = !state?.isClustered || state.leader !== undefined
-    const isSubjectEmpty = info && subject && isFromLeader && countMessagesOfFilter(info) === 0
+    const isSubjectEmpty =
+      info && subject && isFromLeader(info) && countMessagesOfFilter(info) === 0
     // The leader's count confirms "not found", for which the `Getter` would need another request.
     if (isSubjectEmpty && state?.allowsDirect && (await directFindsNothing)) return undefined
     return new Getter({api, stream, state}).get(query, {direct, leader})
@@ -52,11 +51,6 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
 const asksLeaderEarly = ({connection, permissions}: JetStreamApi): boolean =>
   Boolean(connection.info?.cluster) && !connection.info?.auth_required && !permissions.hasLogin
 
-/** The information about a stream, with the number of messages on a subject for `countMessagesOfFilter`. */
-export const infoWithSubject = async (api: JetStreamApi, stream: string, subject?: string) =>
-  readStreamInfo(await api.request(`STREAM.INFO.${stream}`, {subjects_filter: subject}))
-
-export const countMessagesOfFilter = ({state}: StreamInfo): Integer =>
-  Object.values(state.subjects ?? {})
-    .map(integerOrZero)
-    .reduce(plus, 0)
+/** The information of any replica, with the number of messages on a subject. */
+export const infoWithSubject = (api: JetStreamApi, stream: string, subject?: string) =>
+  infoFromAnyReplica(api, stream, api.timeout, {subjects_filter: subject})

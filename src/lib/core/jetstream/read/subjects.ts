@@ -9,8 +9,8 @@ import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
-import {toStreamSummary, waitForLeader} from '../api/stream-state.ts'
-import {type StreamInfo, streamInfo} from '../api/streams.ts'
+import {toStreamSummary, waitForInfo} from '../api/stream-state.ts'
+import type {StreamInfo} from '../api/streams.ts'
 import {
   requestAllSubjects,
   requestSubjectsIfSmall,
@@ -70,7 +70,7 @@ export async function listSubjects(
   stream: StreamNameOrInfo,
   filter = '>',
 ): Promise<Subject[]> {
-  const info = await waitForLeader(api, await toInfo(api, stream))
+  const info = await toInfo(api, stream)
   const listed = await listSubjectsIfSafe(api, info, filter)
   if (listed) return listed
 
@@ -79,7 +79,7 @@ export async function listSubjects(
 }
 
 const toInfo = async (api: JetStreamApi, stream: StreamNameOrInfo): Promise<StreamInfo> =>
-  typeof stream === 'string' ? streamInfo(api, stream) : stream
+  typeof stream === 'string' ? waitForInfo(api, stream) : stream
 
 /**
  * The number of messages that match a filter. If that cannot be found out, this warns and returns

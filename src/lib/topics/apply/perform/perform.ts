@@ -7,7 +7,7 @@ import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {deleteConsumer, deleteStream} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
-import {type StreamConfig, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamConfig, streamSettings} from '#core/jetstream/api/streams.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import {createStream, putConsumer, updateStream} from '#core/jetstream/change/send.ts'
@@ -48,7 +48,7 @@ export async function perform(
       return saveValue(api, change)
     case 'stream':
       await performOnStream(api, change, consumerChanges, announcement)
-      return checkSaved(api, change, () => streamInfo(api, change.stream))
+      return checkSaved(api, change, () => streamSettings(api, change.stream))
     case 'consumer':
       await performOnConsumer(api, change, announcement)
       return checkSaved(api, change, () => consumerInfo(api, change.stream, change.consumer))

@@ -12,8 +12,8 @@ import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {
   type StreamConfig,
   type StreamInfo,
-  streamInfo,
   streamNames,
+  streamSettings,
 } from '#core/jetstream/api/streams.ts'
 import {createStream, putConsumer, updateStream} from '#core/jetstream/change/send.ts'
 import {withoutServerMetadata} from '#core/jetstream/config/metadata.ts'
@@ -164,7 +164,7 @@ async function createOrFind(
   const deadline = createDeadline(api)
   const create = () => createStream(api, {config: initial}, announcement)
   await retryUntil(api, deadline, create).catch(async (error) => {
-    const found = await retryUntil(api, deadline, () => ifFound(streamInfo(api, config.name)))
+    const found = await retryUntil(api, deadline, () => ifFound(streamSettings(api, config.name)))
     // Another client could have created the stream.
     if (!found || !isSameConfig('stream', {...found.config, ...first}, initial)) {
       throw error

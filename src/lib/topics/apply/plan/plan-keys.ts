@@ -106,7 +106,7 @@ async function compareKeys(bucket: Bucket, keys: Keys, reporter: Reporter) {
   const withdraw = (key: string) => found.delete(key)
   const scan = (selected: string[]) =>
     scanKeys(bucket, {message}, {keys: selected, withdraw, reporter})
-  if (integerOrZero(bucket.info?.state.num_subjects) <= FULL_SCAN_FACTOR * keys.size) {
+  if (integerOrZero(bucket.leaderInfo?.state.num_subjects) <= FULL_SCAN_FACTOR * keys.size) {
     // An empty list selects all keys.
     await scan([])
     return found

@@ -2,7 +2,7 @@ import {isObject, type Json} from '#core/base/json.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamInfo, streamSettings} from '#core/jetstream/api/streams.ts'
 import {APPLY_SET_KEY} from '#core/jetstream/config/metadata.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
@@ -75,7 +75,8 @@ export async function protectAffected(
   wanted: Wanted,
   streams: Map<string, StreamInfo>,
 ): Promise<void> {
-  const read = async (name: string) => streams.get(name) ?? (await ifFound(streamInfo(api, name)))
+  const read = async (name: string) =>
+    streams.get(name) ?? (await ifFound(streamSettings(api, name)))
   const isProtected = async (name: string) =>
     wanted.get(name)?.preventDelete ?? isMarked((await read(name))?.config)
 

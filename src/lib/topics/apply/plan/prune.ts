@@ -12,7 +12,11 @@ import {
 import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destructive/operation.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
 import {listUnreachable} from '#core/jetstream/api/pages.ts'
-import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {
+  confirmByLeader,
+  listReachableStreams,
+  type StreamInfo,
+} from '#core/jetstream/api/streams.ts'
 import {APPLY_SET_KEY} from '#core/jetstream/config/metadata.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
@@ -52,7 +56,7 @@ export async function findObsolete(
   ) => {
     const change = {
       ...removal,
-      ...(await estimateLoss(api, removal, info)),
+      ...(await estimateLoss(api, removal, await confirmByLeader(api, info))),
       differences: [],
       fixed: [],
     }

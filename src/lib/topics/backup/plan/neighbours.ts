@@ -3,7 +3,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
-import {type ListedStream, type StreamConfig, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type ListedStream, type StreamConfig, streamSettings} from '#core/jetstream/api/streams.ts'
 import {toCopiedConfig} from '#core/jetstream/config/metadata.ts'
 import {listOrigins} from '#core/jetstream/loss/origins.ts'
 import type {BackupDescription} from '../folder.ts'
@@ -24,7 +24,7 @@ export async function isolateCopy(api: JetStreamApi, config: StreamConfig, saved
   for (const {name, external, consumer} of listOrigins(config)) {
     const origin = external?.api
       ? undefined
-      : await api.ifPermitted((api) => ifFound(streamInfo(api, name)))
+      : await api.ifPermitted((api) => ifFound(streamSettings(api, name)))
     if (consumer || (origin && origin.config.retention !== 'limits')) consumed.push(name)
   }
   if (consumed.length > 0) {

@@ -2,7 +2,7 @@ import {nuid} from '@nats-io/nats-core'
 import {CliError, describeError, NotFoundError} from '#core/base/errors.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {type ConsumerConfig, consumerInfo} from '#core/jetstream/api/consumers.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamInfo, streamInfo, streamSettings} from '#core/jetstream/api/streams.ts'
 import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {createConsumerConfig, createOwnConsumer, removeOwnConsumer} from './own-consumer.ts'
@@ -107,7 +107,7 @@ function createConsumerTemplate({plan}: Context, {config, state}: StreamInfo): N
 async function repair(context: Context, consumers: NamedConsumer[]): Promise<void> {
   const {plan, api, reporter} = context
   const {name: stream, create} = plan.stream
-  if (!(await ifFound(streamInfo(api, stream)))) {
+  if (!(await ifFound(streamSettings(api, stream)))) {
     if (!create) {
       throw new NotFoundError(
         `stream ${stream} no longer exists`,

@@ -16,7 +16,7 @@ import {
 } from '#core/jetstream/api/consumers.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamInfo, streamInfo, streamSettings} from '#core/jetstream/api/streams.ts'
 import {ifSuccessful, USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
 import {readDirectMessage} from '#core/jetstream/read/direct-message.ts'
 import {parseExactTime} from '#core/jetstream/read/position.ts'
@@ -194,7 +194,7 @@ async function measureLeaderClockOffset(api: JetStreamApi, stream: string) {
   let best = {roundTrip: Infinity, offset: 0}
   for (let round = 0; round < 3; round++) {
     const sent = clock()
-    const {ts: timestamp = ''} = await streamInfo(api, stream)
+    const {ts: timestamp = ''} = await streamSettings(api, stream)
     const roundTrip = clock() - sent
     // In milliseconds, with the microseconds as a fraction.
     const serverTime = parseExactTime(timestamp)

@@ -4,7 +4,11 @@ import {shellLine} from '#core/base/text.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {listConsumers} from '#core/jetstream/api/consumers.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
-import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {
+  infoFromAnyReplica,
+  type StreamConfig,
+  type StreamInfo,
+} from '#core/jetstream/api/streams.ts'
 import {keepSizeAndReplicas} from '#core/jetstream/change/complete.ts'
 import {createStream, updateStream} from '#core/jetstream/change/send.ts'
 import type {OpenField, WantedStream} from '#core/jetstream/change/wanted.ts'
@@ -105,7 +109,7 @@ async function waitForReplicas(
 ): Promise<StreamInfo> {
   const {name, num_replicas: replicas = 1} = info.config
   const read = async () =>
-    (await streamInfo(api, name, RESPONSE_MS).catch(() => undefined))?.cluster
+    (await infoFromAnyReplica(api, name, RESPONSE_MS).catch(() => undefined))?.cluster
   const isReady = (cluster: StreamInfo['cluster']) => {
     const peers = listFollowers(cluster)
     const areCurrent = peers.length === replicas - 1 && peers.every(({current}) => current)

@@ -6,7 +6,7 @@ import {ifOnline} from '#core/jetstream/api/api-error.ts'
 import {listFilters, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {accountInfo, jetstreamVersion} from '#core/jetstream/api/requirements.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {streamSettings} from '#core/jetstream/api/streams.ts'
 import type {Objection} from '#core/jetstream/change/answers.ts'
 import {findUnlikelyInConsumer} from '#core/jetstream/change/plausibility.ts'
 import {exceeds, listRefusals} from '#core/jetstream/change/refusal.ts'
@@ -68,7 +68,7 @@ export async function createConsumerCheck(
  * these requests are optional: without the account or the other consumers, less is checked.
  */
 async function readFacts({api, stream: streamName}: Place, name: string | undefined) {
-  const stream = (await api.optional((api) => ifOnline(streamInfo(api, streamName))))?.config
+  const stream = (await api.optional((api) => ifOnline(streamSettings(api, streamName))))?.config
   if (!stream) return undefined
 
   const account = await ifSuccessful(accountInfo(api.asOptional))

@@ -4,7 +4,7 @@ import {type ConsumerConfig, consumerInfo, listFilters} from '#core/jetstream/ap
 import {describeRefusal} from '#core/jetstream/api/permissions.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {hasNoGaps, type StreamSummary} from '#core/jetstream/api/stream-state.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {streamSettings} from '#core/jetstream/api/streams.ts'
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {findSequence} from '#core/jetstream/read/find-sequence.ts'
 import {canSearchByTime} from '#core/jetstream/read/find-time.ts'
@@ -35,7 +35,7 @@ async function mayCrashServer(
   state: StreamSummary,
 ): Promise<boolean> {
   if (hasNoGaps(state) || (await jetstreamHas(api, 'searchesByTime'))) return false
-  return (await streamInfo(api, stream)).config.storage === 'memory'
+  return (await streamSettings(api, stream)).config.storage === 'memory'
 }
 
 /**

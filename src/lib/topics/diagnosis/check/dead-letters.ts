@@ -1,7 +1,6 @@
 import {type Integer, plus} from '#core/base/integers.ts'
 import {textFlag} from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import {requireLeader} from '#core/jetstream/api/stream-state.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {deadLetterStreams} from '#core/jetstream/health/dead-letter-streams.ts'
 import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '#core/jetstream/health/dead-letters.ts'
@@ -49,7 +48,7 @@ export const deadLetters = defineCheck({
       for (const store of stores) {
         for (const filter of filters) {
           // The server counts the messages of each subject, so that no message is read.
-          for (const {messages} of await listSubjects(api, requireLeader(store), filter)) {
+          for (const {messages} of await listSubjects(api, store, filter)) {
             count = plus(count, messages)
           }
         }

@@ -2,7 +2,7 @@
 // that is 0 while most messages are still in transit.
 import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {readSettled} from '../thresholds/replicas.ts'
 
 /**
@@ -32,7 +32,7 @@ export async function measureMirrorLag(
   if (countUncopied(info) < limit) return countUncopied(info)
 
   // A fast mirror has these messages a moment later, however busy its origin is.
-  const readAgain = async () => countUncopied(await streamInfo(api, name))
+  const readAgain = async () => countUncopied(await infoFromAnyReplica(api, name))
   const uncopied = await readSettled(readAgain, (count) => count >= limit)
   if (uncopied < limit) return uncopied
 

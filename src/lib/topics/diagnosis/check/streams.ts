@@ -5,9 +5,9 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {withErrorPrefix} from '#core/jetstream/api/api-error.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import {readOrigin, streamInfo} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, readOrigin, streamSettings} from '#core/jetstream/api/streams.ts'
 import {Bucket, readOperation} from '#core/jetstream/bucket/keys.ts'
-import {bucketInfo, checkBucket, KV} from '#core/jetstream/bucket/kind.ts'
+import {checkBucket, KV, readBucket} from '#core/jetstream/bucket/kind.ts'
 import {mirrorProblems} from '#core/jetstream/health/mirror.ts'
 import {FROM_REPLICA, getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
@@ -50,7 +50,7 @@ export const stream = defineCheck({
       const api = await target.jetstream()
       const info = await withErrorPrefix(
         'could not load info',
-        readSettled(() => streamInfo(api, name), isUnsettled),
+        readSettled(() => infoFromAnyReplica(api, name), isUnsettled),
       )
       const lagLimit = findLagLimit(info, options)
       // The origin of a mirror gets half the timeout, because its answer waits behind the messages
@@ -119,7 +119,10 @@ export const kv = defineCheck({
 
     return prepared(name, async (target) => {
       const api = await target.jetstream()
-      const info = await readSettled(() => bucketInfo(api, KV, name), isUnsettled)
+      const info = await readSettled(
+        () => readBucket(api, KV, name, infoFromAnyReplica),
+        isUnsettled,
+      )
       const leaderProblems = checkLeader(info)
       if (leaderProblems.statuses.length > 0) return leaderProblems
 
@@ -227,7 +230,7 @@ export const message = defineCheck({
 
 /** Reads the clock of the server, or our own clock if that is not permitted. */
 async function readServerClock(api: JetStreamApi, stream: string): Promise<number> {
-  const info = await api.optional((api) => streamInfo(api, stream))
+  const info = await api.optional((api) => streamSettings(api, stream))
   return info ? serverClock(info) : Date.now()
 }
 

@@ -16,12 +16,13 @@ import {isOnline} from '#core/jetstream/api/offline.ts'
 import {type Listing, listUnreachable} from '#core/jetstream/api/pages.ts'
 import {requireLeader} from '#core/jetstream/api/stream-state.ts'
 import {
+  infoFromAnyReplica,
   type ListedStream,
   listReachableStreams,
   readOrigin,
   type StreamInfo,
-  streamInfo,
   streamNames,
+  streamSettings,
 } from '#core/jetstream/api/streams.ts'
 import {OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import {describeDown, listDownPeers} from '#core/jetstream/cluster/cluster-info.ts'
@@ -93,7 +94,7 @@ export async function inspectStreams(
   const list = async (): Promise<Listing<ListedStream>> =>
     name === undefined
       ? listReachableStreams(api)
-      : {items: [await streamInfo(api, name)], missing: [], offline: {}}
+      : {items: [await infoFromAnyReplica(api, name)], missing: [], offline: {}}
   const listing = await readSettled(list, hasUnsettled)
   const {items, unreachable} = separateUnreachable(listing, ({config}) => config.name)
   const streams = items.filter(({config}) => !config.name.startsWith('$'))
@@ -216,7 +217,7 @@ async function findTwins(api: JetStreamApi, {config}: StreamInfo, ours: string):
       const other = api.with({prefix: external.api, timeout})
       const subjects = filter_subject
         ? [filter_subject]
-        : ((await streamInfo(other, origin)).config.subjects ?? [])
+        : ((await streamSettings(other, origin)).config.subjects ?? [])
 
       const found = subjects.map(async (subject) => {
         const stores = await streamNames(api, subject)

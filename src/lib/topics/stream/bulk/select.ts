@@ -12,7 +12,13 @@ import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {type ConsumerInfo, consumerInfo, consumerNames} from '#core/jetstream/api/consumers.ts'
 import {checkName, isConsumerOfCopy, isName, isSystemStream} from '#core/jetstream/api/name.ts'
 import {pickFromAllFlag, streamArg} from '#core/jetstream/api/pick.ts'
-import {checkExists, type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {
+  checkExists,
+  infoFromAnyReplica,
+  type StreamInfo,
+  streamNames,
+  streamSettings,
+} from '#core/jetstream/api/streams.ts'
 import {counted, shortList} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isPattern, matches} from './pattern.ts'
@@ -80,7 +86,7 @@ async function maySelectSeveral(
 }
 
 export const selectsMultipleStreams = (api: JetStreamApi, words: string[]): Promise<boolean> =>
-  maySelectSeveral(words, (name) => ifFound(streamInfo(api, name)))
+  maySelectSeveral(words, (name) => ifFound(streamSettings(api, name)))
 
 /** Whether words must be resolved with `selectConsumers`, because they are not a single name. */
 export const selectsMultipleConsumers = (
@@ -123,7 +129,7 @@ export async function selectStreams(
   return requestInfos(
     'stream',
     names,
-    (name) => streamInfo(api, name),
+    (name) => infoFromAnyReplica(api, name),
     () => streamNames(api),
   )
 }

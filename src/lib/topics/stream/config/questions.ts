@@ -11,7 +11,7 @@ import {readDurationLimit, readLimit, readSizeLimit} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import {type StreamSource, streamInfo, type Transform} from '#core/jetstream/api/streams.ts'
+import {type StreamSource, streamSettings, type Transform} from '#core/jetstream/api/streams.ts'
 import {askQuestions} from '#core/jetstream/change/answers.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {subjectMapping} from '#core/message/subject-mapping.ts'
@@ -252,7 +252,7 @@ export async function askStream(
 
 /** @throws CliError (8) if the name is in use, before the other questions */
 async function checkNameIsFree(api: JetStreamApi | undefined, name: string): Promise<void> {
-  if (!(await api?.optional((api) => ifFound(streamInfo(api, name))))) return
+  if (!(await api?.optional((api) => ifFound(streamSettings(api, name))))) return
   throw new CliError(`stream name already in use: ${name}`, {
     exitCode: ExitCode.Conflict,
     hint: `change it: ${shellLine`nats stream edit ${name}`}`,

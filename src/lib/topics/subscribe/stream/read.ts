@@ -1,6 +1,6 @@
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {streamSettings} from '#core/jetstream/api/streams.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {SubscribeFlags} from '../flags.ts'
@@ -122,6 +122,6 @@ async function describeSubscription(
 
 /** The subjects of a stream, if this user may see them. */
 async function fetchSubjects(api: JetStreamApi, stream: string): Promise<string[]> {
-  const info = await api.ifPermitted((api) => streamInfo(api, stream))
+  const info = await api.ifPermitted((api) => streamSettings(api, stream))
   return info?.config.subjects?.length ? info.config.subjects : ['>']
 }

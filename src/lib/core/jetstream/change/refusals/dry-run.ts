@@ -15,7 +15,12 @@ import {type ConsumerConfig, listReachableConsumers} from '../../api/consumers.t
 import type {ConsumerOperation, StreamOperation} from '../../api/destructive/operation.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {checkFeaturesOfVersion, jetstreamVersion} from '../../api/requirements.ts'
-import {listStoredSubjects, type StreamConfig, streamInfo, streamNames} from '../../api/streams.ts'
+import {
+  listStoredSubjects,
+  type StreamConfig,
+  streamNames,
+  streamSettings,
+} from '../../api/streams.ts'
 import {CONSUMER_FIELDS} from '../../config/consumer-fields.ts'
 import {type Fields, listDifferences, listRequiredFeatures} from '../../config/fields.ts'
 import {isFixed} from '../../config/fixed.ts'
@@ -266,7 +271,7 @@ export class DryRun {
 
   private async findStreamOnServer(name: string): Promise<StreamConfig | undefined> {
     if (this.deletedStreams.has(name)) return undefined
-    const request = ifFound(streamInfo(this.api, name))
+    const request = ifFound(streamSettings(this.api, name))
     const info = await tryDryRunRequest(`Stream ${name}`, request, this.api.reporter)
     return info?.config
   }
@@ -274,7 +279,8 @@ export class DryRun {
   /** Undefined if the stream cannot be read. */
   private async findStreamWithConsumers(stream: string): Promise<StreamWithConsumers | undefined> {
     const read = async (): Promise<StreamWithConsumers> => {
-      const config = this.plannedStreams.get(stream) ?? (await streamInfo(this.api, stream)).config
+      const config =
+        this.plannedStreams.get(stream) ?? (await streamSettings(this.api, stream)).config
       const {items} = await listReachableConsumers(this.api, stream)
       // Servers do not count the consumers of mirrors and sources for limits or work queues.
       const ordinary = items.filter(({config}) => !config.direct && !config.sourcing)

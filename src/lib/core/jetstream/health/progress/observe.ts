@@ -18,7 +18,7 @@ import type {JetStreamApi} from '../../api/api.ts'
 import {isNotFound} from '../../api/api-error.ts'
 import {createListingLimiter, listReachableConsumers} from '../../api/consumers.ts'
 import {isOnline} from '../../api/offline.ts'
-import {type StreamInfo, streamInfo} from '../../api/streams.ts'
+import {infoFromAnyReplica, type StreamInfo} from '../../api/streams.ts'
 import {requestSubjectsIfSmall} from '../../api/subject-list.ts'
 import {getMessage} from '../../read/get.ts'
 import {mayBeBehind} from './behind.ts'
@@ -74,7 +74,7 @@ export async function observeStreams(
 }
 
 async function takeSample(api: JetStreamApi, stream: string): Promise<Sample> {
-  const info = await streamInfo(api, stream)
+  const info = await infoFromAnyReplica(api, stream)
   const {items} = await listReachableConsumers(api, stream)
   return createSample(info, items.filter(isOnline))
 }

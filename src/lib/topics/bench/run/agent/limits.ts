@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {streamSettings} from '#core/jetstream/api/streams.ts'
 import {covers} from '#core/message/subject.ts'
 import {formatNumber} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
@@ -101,7 +101,7 @@ export async function checkStreamSubjects(
 
   const client = await BenchClient.open(settings, SILENT)
   try {
-    const {config} = await streamInfo(client.api, stream.name)
+    const {config} = await streamSettings(client.api, stream.name)
     // A mirror or source can have any subject.
     const stored = config.mirror || config.sources?.length ? ['>'] : (config.subjects ?? [])
     const reason = describeForbiddenSubject(stored, limits)

@@ -7,7 +7,7 @@ import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {type Forecast, toForecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {type Loss, lossOfAtMost, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
-import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import type {LeaderInfo} from '#core/jetstream/api/streams.ts'
 import {OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {estimateTemporaryConsumer} from '#core/jetstream/loss/consumers.ts'
 import {estimatePublication} from '#core/jetstream/loss/publication.ts'
@@ -23,7 +23,7 @@ import {isOwnStream} from '../../setup/own-stream.ts'
 /** Bytes of the headers that a benchmark adds, such as the ID of a message or batch. */
 const OWN_HEADER_BYTES = 128
 
-const forecastLoss = ({config: {name}}: StreamInfo, loss: Loss): Forecast =>
+const forecastLoss = ({config: {name}}: LeaderInfo, loss: Loss): Forecast =>
   toForecast(`Stream ${name}`, {stream: name, action: 'update'}, loss)
 
 /** The number of messages of all runs, at most. A warm-up is limited only by time. */
@@ -53,7 +53,7 @@ export async function forecastPublishing(
 export async function forecastPutting(
   api: JetStreamApi,
   plan: BenchmarkPlan,
-  info: StreamInfo,
+  info: LeaderInfo,
 ): Promise<Forecast> {
   return forecastLoss(info, await estimateOverwritten(api, plan, info))
 }
@@ -62,7 +62,7 @@ export async function forecastPutting(
 async function estimateOverwritten(
   api: JetStreamApi,
   plan: BenchmarkPlan,
-  info: StreamInfo,
+  info: LeaderInfo,
 ): Promise<Loss> {
   const {config, state} = info
   const {name: bucket, randomize: randomKeyCount} = plan.bucket!
@@ -97,7 +97,7 @@ async function estimateOverwritten(
 export async function forecastConsuming(
   api: JetStreamApi,
   plan: BenchmarkPlan,
-  info: StreamInfo,
+  info: LeaderInfo,
   consumerName: string,
 ): Promise<Forecast> {
   const {config, state} = info

@@ -13,7 +13,7 @@ import {
 } from '#core/jetstream/api/destructive/announcement.ts'
 import {isLoss, lossOfExactly, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import {describeRefusal} from '#core/jetstream/api/permissions.ts'
-import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {type LeaderInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import type {Routes} from '#core/jetstream/loss/routes.ts'
 import {counted} from '#core/output/human.ts'
@@ -104,9 +104,9 @@ export async function forecastBenchmarks(
 /** What one benchmark does to existing data. */
 type PlanEffects = {
   /** Its stream, if that is purged. `title` is `stream ORDERS` or `bucket CONFIG`. */
-  purge?: StreamInfo & {title: string}
+  purge?: LeaderInfo & {title: string}
   /** Its stream, if that is deleted because the server cannot change one of its settings. */
-  createdAgain?: StreamInfo
+  createdAgain?: LeaderInfo
   clientLosses: Forecast[]
   unintendedWrites: Notice[]
 }
@@ -195,7 +195,7 @@ function listDistinctLosses(forecasts: Forecast[]): Forecast[] {
   return [...new Map(losses.map((one) => [[one.title, ...one.descriptions].join(), one])).values()]
 }
 
-const forecastPurge = ({config: {name}, state}: StreamInfo): Forecast =>
+const forecastPurge = ({config: {name}, state}: LeaderInfo): Forecast =>
   toForecast(`Stream ${name}`, {stream: name, action: 'purge'}, lossOfExactly(state.messages))
 
 function toUncheckedForecast(api: JetStreamApi, stream = ''): Forecast {
@@ -212,7 +212,7 @@ function toUncheckedForecast(api: JetStreamApi, stream = ''): Forecast {
 async function forecastClientLosses(
   api: JetStreamApi,
   plan: BenchmarkPlan,
-  info: StreamInfo | undefined,
+  info: LeaderInfo | undefined,
   {names, routes}: StoringStreams,
 ): Promise<Forecast[] | undefined> {
   if (routes) {
