@@ -1,5 +1,13 @@
 import {randomBytes} from 'node:crypto'
-import {existsSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync} from 'node:fs'
+import {
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import {cp} from 'node:fs/promises'
 import {join} from 'node:path'
 import type {Msg} from '@nats-io/nats-core'
@@ -302,7 +310,7 @@ describe('stream backup and restore', () => {
     })
   })
 
-  test('of several backups into one folder, the one that completes last is kept', async () => {
+  test('of several backups into one folder, the last one is kept, unless it is of another stream', async () => {
     const {createStream, storeNumbers} = await connectTo(server.url)
     await createStream('OTHER')
     await storeNumbers('other.a', 10)
@@ -320,17 +328,20 @@ describe('stream backup and restore', () => {
 
     const first = await startHeldBackup()
     const second = await startHeldBackup()
+    const third = await startHeldBackup()
     expect(await nats(['stream', 'backup', 'OTHER', folder])).toMatchObject({code: 0})
-    expect(savedStream()).toBe('OTHER')
     first.running.kill('SIGTERM')
     expect((await first.running.done).code).toBe(143)
-    expect(savedStream()).toBe('OTHER')
     second.dam.open()
-    expect((await second.running.done).code).toBe(0)
+    expect((await second.running.done).code).toBe(8)
+    expect(savedStream()).toBe('OTHER')
+    rmSync(join(folder, 'backup.json'))
+    third.dam.open()
+    expect((await third.running.done).code).toBe(0)
     expect(savedStream()).toBe('S')
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])
 
-    const names = Array.from({length: 6}, (_, i) => (i % 2 ? 'S' : 'OTHER'))
+    const names = Array(6).fill('S')
     const runs = await Promise.all(names.map((name) => nats(['stream', 'backup', name, folder])))
     expect(runs.map(({code}) => code)).toEqual(names.map(() => 0))
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])

@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import {join} from 'node:path'
-import {CliError, NotFoundError, UsageError} from '#core/base/errors.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject, toJson} from '#core/base/json.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {readStreamInfo, type StreamConfig, type StreamState} from '#core/jetstream/api/streams.ts'
@@ -101,7 +101,7 @@ export function archivePath(folder: string): string {
 
 /** Begins the name of a subfolder with an archive that its server could not finish. */
 const INCOMPLETE = 'incomplete-'
-/** Begins the name of a subfolder with a backup whose stream has lost its messages since then. */
+/** Begins the name of a subfolder with a backup whose stream was lost, or created again, since then. */
 const PREVIOUS = 'previous-'
 
 /**
@@ -211,14 +211,18 @@ function checkFolder(path: string): void {
 export class PendingBackup {
   /** Where to write the archive. */
   readonly partialPath: string
+  /** Whether the folder has an earlier backup with messages. */
+  readonly replacesMessages: boolean
   private readonly folder: string
   /** Undefined if the folder existed before. */
   private readonly createdFolder: string | undefined
   private readonly onExit = () => this.abandon()
   private readonly timer: NodeJS.Timeout
 
-  constructor(folder: string) {
+  /** @throws CliError (8) if the folder has the backup of another stream */
+  constructor(folder: string, stream: string) {
     refuseDash(folder)
+    this.replacesMessages = Number(readOwnBackup(folder, stream)?.state.messages) > 0
     this.folder = folder
     this.createdFolder = makeFolder(folder, 0o700)
     removeAbandoned(join(folder, ARCHIVE))
@@ -231,16 +235,24 @@ export class PendingBackup {
   }
 
   /**
-   * @param name of the archive
-   * @param reporter reports a backup that is replaced
+   * @param options.name of the archive
+   * @param options.created when the stream was created, if that is known
+   * @param options.reporter reports a backup that is replaced
+   * @throws CliError (8) if another stream was saved in the folder meanwhile
    */
-  async complete(description: BackupDescription, name: string, reporter: Reporter): Promise<void> {
+  async complete(
+    description: BackupDescription,
+    {name, created, reporter}: {name: string; created?: string; reporter: Reporter},
+  ): Promise<void> {
     const {folder, partialPath} = this
     const draft = `${partialPath}.json`
     try {
       writeFileSync(draft, `${toJson(description, 2)}\n`)
       await withLock(join(folder, LOCK), () => {
-        this.keepOldBackupIfAhead(description, reporter)
+        const old = readOwnBackup(folder, description.config.name)
+        if (old && isCreatedAgain(old.state, description.state, created)) {
+          this.keep(old, description.state, reporter)
+        }
         const replaced = describeBackup(folder)
         // The old description is removed first, so that it is never combined with the new archive.
         rmSync(join(folder, DESCRIPTION), {force: true})
@@ -276,24 +288,23 @@ export class PendingBackup {
     }
   }
 
-  /**
-   * Moves the old backup into a subfolder if its last sequence is higher than the new one. After a
-   * lost disk, a stream comes back empty, and the old backup is its only copy.
-   */
-  private keepOldBackupIfAhead({config, state}: BackupDescription, reporter: Reporter): void {
+  /** Moves the old backup into a subfolder. It may be the only copy of a lost stream. */
+  private keep({config, state}: BackupDescription, now: StreamState, reporter: Reporter): void {
     const {folder} = this
-    const old = tryDescription(folder)
-    if (old?.config.name !== config.name || old.state.messages === 0) return
     const archives = [ARCHIVE, NEW_ARCHIVE].filter((name) => existsSync(join(folder, name)))
-    if (old.state.last_seq <= state.last_seq || archives.length === 0) return
+    if (state.messages === 0 || archives.length === 0) return
 
     // At every step, the archive has its description beside it.
     const kept = this.makeSubfolder(PREVIOUS)
     copyFileSync(join(folder, DESCRIPTION), join(kept, DESCRIPTION))
     for (const name of archives) renameFile(join(folder, name), join(kept, name))
     rmSync(join(folder, DESCRIPTION))
+    const reason =
+      now.last_seq < state.last_seq
+        ? `the last sequence of ${config.name} went back from ${state.last_seq} to ${now.last_seq}`
+        : `${config.name} was created again`
     reporter.warn(
-      `the last sequence of ${config.name} went back from ${old.state.last_seq} to ${state.last_seq}; its previous backup with ${counted(old.state.messages, 'message')} is kept in ${kept}`,
+      `${reason}; its previous backup with ${counted(state.messages, 'message')} is kept in ${kept}`,
     )
   }
 
@@ -307,6 +318,31 @@ export class PendingBackup {
     clearInterval(this.timer)
     process.removeListener('exit', this.onExit)
   }
+}
+
+/**
+ * The valid backup in a folder, if there is one.
+ *
+ * @throws CliError (8) if it is that of another stream
+ */
+function readOwnBackup(folder: string, stream: string): BackupDescription | undefined {
+  const found = tryDescription(folder)
+  if (!found || found.config.name === stream) return found
+  throw new CliError(`${folder} has the backup of another stream, ${found.config.name}`, {
+    exitCode: ExitCode.Conflict,
+    hint: 'give each stream a folder of its own',
+  })
+}
+
+/**
+ * Whether a stream is not the one of an old backup, as after a lost disk. Its last sequence has
+ * gone back, or it has only later messages, and has used the old sequences or was created later.
+ */
+function isCreatedAgain(old: StreamState, state: StreamState, created = ''): boolean {
+  if (state.last_seq < old.last_seq) return true
+  const isAfterOld = (time = '') => Date.parse(time) > Date.parse(old.last_ts ?? '')
+  if (state.messages === 0) return isAfterOld(created)
+  return isAfterOld(state.first_ts) && (state.first_seq <= old.last_seq || isAfterOld(created))
 }
 
 /** `the backup of ORDERS with 12 messages`; undefined if the folder has no file of a backup. */

@@ -15,7 +15,7 @@ import {ApiError, isNotFound} from '#core/jetstream/api/api-error.ts'
 import {seemsSingle} from '#core/jetstream/api/clustered.ts'
 import {listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {listUnreachable} from '#core/jetstream/api/pages.ts'
-import {readStreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {readStreamInfo, streamInfo, streamSettings} from '#core/jetstream/api/streams.ts'
 import {readStatus} from '#core/jetstream/read/protocol/status.ts'
 import {bytes, duration, formatWaitedTime} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -105,7 +105,7 @@ export async function saveStream(
   hooks: SaveHooks,
 ): Promise<Saved> {
   const started = performance.now()
-  const backup = new PendingBackup(folder)
+  const backup = new PendingBackup(folder, stream)
   const chooseWindow = createWindowChooser(api, options.windowSize, hooks.reporter)
   try {
     for (let attempt = 1; ; attempt++) {
@@ -159,7 +159,9 @@ async function saveOnce(
   }
 
   const hasNewName = options.naming === 'by-format' && isNew
-  await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.reporter)
+  const name = hasNewName ? NEW_ARCHIVE : ARCHIVE
+  const created = backup.replacesMessages ? await readCreationTime(api, stream) : undefined
+  await backup.complete(description, {name, created, reporter: hooks.reporter})
   if (options.consumers) {
     const {warning, redelivering} = await findOmissions(api, description, old, started)
     if (warning) hooks.reporter.warn(warning)
@@ -179,25 +181,26 @@ async function saveOnce(
   }
 }
 
+/** A snapshot does not have it. Undefined after any error, which must not fail a complete backup. */
+const readCreationTime = async (api: JetStreamApi, stream: string) =>
+  (await streamSettings(api.asOptional, stream).catch(() => undefined))?.created
+
 /**
  * Waits until the leader of a stream responds.
  *
  * @throws the last error if that takes too long
  */
 function untilReachable(api: JetStreamApi, stream: string): Promise<void> {
-  const checkLeader = async () => {
-    const info = await api
+  const askLeader = async () => {
+    await api
       .ifPermitted((api) => streamInfo(api, stream))
       .catch((error) => {
         checkLiveness(api.connection)
         throw error
       })
-    if (info?.cluster && !info.cluster.leader) {
-      throw new CliError(`${stream} has no leader`, {exitCode: ExitCode.Timeout})
-    }
   }
 
-  return retry(checkLeader, {
+  return retry(askLeader, {
     timeout: GIVE_UP_MS,
     interval: PAUSE_MS,
     shouldRetry: (error) => !isNotFound(error) && !api.connection.isClosed(),

@@ -79,13 +79,14 @@ describe('a pending backup', () => {
     state: {messages: 1},
     archive: {size: 3, digest: 'SHA-256=x'},
   } as unknown as BackupDescription
+  const OPTIONS = {name: 'stream.tar.s2', reporter: SILENT}
 
   test('does not count as a backup before it is complete', async () => {
     const folder = join(temporaryFolder(), 'deep', 'new')
-    const backup = new PendingBackup(folder)
+    const backup = new PendingBackup(folder, 'S')
     writeFileSync(backup.partialPath, 'abc')
     expect(() => readDescription(folder)).toThrow(NotFoundError)
-    await backup.complete(description, 'stream.tar.s2', SILENT)
+    await backup.complete(description, OPTIONS)
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])
     expect(readDescription(folder)).toMatchObject(description)
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('abc')
@@ -93,7 +94,7 @@ describe('a pending backup', () => {
 
   test('leaves no files when it is abandoned', () => {
     const parent = temporaryFolder()
-    const backup = new PendingBackup(join(parent, 'a'))
+    const backup = new PendingBackup(join(parent, 'a'), 'S')
     writeFileSync(backup.partialPath, 'abc')
     backup.abandon()
     expect(readdirSync(parent)).toEqual([])
@@ -101,11 +102,11 @@ describe('a pending backup', () => {
 
   test('keeps an existing backup until it is complete', async () => {
     const folder = temporaryFolder()
-    const first = new PendingBackup(folder)
+    const first = new PendingBackup(folder, 'S')
     writeFileSync(first.partialPath, 'one')
-    await first.complete(description, 'stream.tar.s2', SILENT)
+    await first.complete(description, OPTIONS)
 
-    const second = new PendingBackup(folder)
+    const second = new PendingBackup(folder, 'S')
     writeFileSync(second.partialPath, 'half')
     second.abandon()
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])
@@ -116,26 +117,19 @@ describe('a pending backup', () => {
     const folder = temporaryFolder()
     const left = join(folder, '.stream.tar.s2.partial')
     writeFileSync(left, 'half')
-    const first = new PendingBackup(folder)
+    const first = new PendingBackup(folder, 'S')
     writeFileSync(first.partialPath, 'one')
     expect(existsSync(left)).toBe(true)
     utimesSync(left, 0, 0)
 
-    const second = new PendingBackup(folder)
+    const second = new PendingBackup(folder, 'S')
     writeFileSync(second.partialPath, 'two')
-    await second.complete(
-      {...description, config: {name: 'SECOND'}} as BackupDescription,
-      'stream.tar.s2',
-      SILENT,
-    )
+    await second.complete(description, OPTIONS)
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('two')
-    await first.complete(
-      {...description, config: {name: 'FIRST'}} as BackupDescription,
-      'stream.tar.s2',
-      SILENT,
-    )
+    const other = {...description, config: {name: 'OTHER'}} as BackupDescription
+    await expect(first.complete(other, OPTIONS)).rejects.toThrow('another stream')
+    await first.complete(description, OPTIONS)
     expect(readFileSync(archivePath(folder), 'utf8')).toBe('one')
-    expect(readDescription(folder).config.name).toBe('FIRST')
     expect(readdirSync(folder).sort()).toEqual(['backup.json', 'stream.tar.s2'])
   })
 })
