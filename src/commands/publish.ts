@@ -26,7 +26,7 @@ Argument, subject and header values can contain Go templates: {{Count}}, {{Rando
 
 Without --jetstream nothing confirms that a stream has stored the messages: if a server fails, they can be lost although the exit code is 0.
 
-A schedule needs a subject of its own: it replaces the messages there, and a later message there cancels it. It is refused if the subject has other messages. If they cannot be read, the command warns and replaces them.`
+A schedule needs a subject of its own: it replaces the messages there, and a later message there cancels it. It is refused if the subject has other messages, or messages that you may not read. The header Nats-Schedule implies --jetstream for this check.`
   static override examples = [
     'nats publish orders.new "order 17"',
     'nats publish "orders.{{Count}}" "at {{TimeStamp}}" --count 3 --sleep 100ms',

@@ -11,7 +11,7 @@ import {
 } from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
 import type {Acknowledgement} from '#core/jetstream/consume/acknowledger.ts'
-import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
+import {refuseIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import {
   COMMAND_CONTRADICTIONS,
@@ -102,7 +102,7 @@ ${COMMAND_HELP}`
     }
 
     const acknowledge = chooseAcknowledgement(flags, `${stream} > ${consumer}`, info.config)
-    if (leavesUnanswered(flags)) await warnIfDeliveryDeletes(api, info, this.reporter)
+    if (leavesUnanswered(flags)) await refuseIfDeliveryDeletes(api, info, this.reporter)
     const output = new OutputStream()
     try {
       await printMessages(api, info, output, {

@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {emptyMeansNotGiven, examples, Flags} from '#core/flags/flags.ts'
 import {isPush, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
-import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
+import {refuseIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
 import {goDuration} from '#core/output/human.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import {
@@ -65,7 +65,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
       reporter: this.reporter,
     }
 
-    if (!flags.ack) await warnIfDeliveryDeletes(api, info, this.reporter)
+    if (!flags.ack) await refuseIfDeliveryDeletes(api, info, this.reporter)
     const output = new OutputStream()
     try {
       if (!isPush(info.config)) return await printMessages(api, info, output, options)

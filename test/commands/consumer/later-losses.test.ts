@@ -48,7 +48,7 @@ test('allow_msg_ttl deletes copies that have a TTL', async () => {
   expect(await warningsOf('stream edit ARCHIVE --allow-msg-ttl')).toContain('at most 2')
 })
 
-test('--no-ack does not keep messages with the ack policy none', async () => {
+test('--no-ack is refused if the ack policy none would delete the messages', async () => {
   await client.createStream('N', {retention: 'interest'})
   await nats('consumer add N C --pull --ack none --defaults')
   await client.storeNumbers('n.a', 3)
@@ -58,8 +58,18 @@ test('--no-ack does not keep messages with the ack policy none', async () => {
     'consumer sub N C',
     'sub --stream N --durable C --count 1',
   ]) {
-    expect((await nats(`${line} --no-ack`)).stderr).toContain('deletes delivered messages')
+    await nats.fails(`${line} --no-ack`, 2, 'deletes delivered messages')
   }
+  expect((await readInfo('N')).state.messages).toBe(3)
+
+  const env = {NATS_COMPAT: 'go'}
+  await nats.fails('consumer next N C --no-ack', 0, 'deletes delivered messages', {env})
+  expect(await nats('consumer next N C')).toMatchObject({code: 0})
+
+  await client.createStream('KEPT')
+  await nats('consumer add KEPT C --pull --ack none --defaults')
+  await client.storeNumbers('kept.a', 1)
+  expect(await nats('consumer next KEPT C --no-ack')).toMatchObject({code: 0})
 })
 
 test('a reset beyond the end skips new messages', async () => {

@@ -64,26 +64,39 @@ test('a run that replaces its own schedules warns once, and the last one stays',
   expect(code).toBe(0)
 })
 
-test('a user who may not read gets a warning', async () => {
+const GO = {env: {NATS_COMPAT: 'go'}}
+
+test('a user who may not read is refused, and with NATS_COMPAT=go gets a warning', async () => {
   await client.storeNumbers('s.unseen', 2)
-  const {stderr, code} = await nats(schedule('s.unseen', '--user publisher --password p'))
-  expect(stderr).toContain('WARNING: the schedule replaces all messages on "s.unseen"')
-  expect(code).toBe(0)
+  const line = schedule('s.unseen', '--user publisher --password p')
+  await nats.fails(line, 8, '-H Nats-Rollup:sub')
+  expect(await read('s.unseen')).toBe('0\n1\n')
+  await nats.fails(line, 0, 'WARNING: the schedule replaces all messages on "s.unseen"', GO)
 })
 
-test('--minimal-requests is named as the reason for not looking', async () => {
+test('--minimal-requests still replaces a schedule, and nothing else', async () => {
   await client.storeNumbers('s.minimal', 2)
-  const {stderr} = await nats(schedule('s.minimal', '--minimal-requests'))
-  expect(stderr).toContain('and --minimal-requests does not check whether there are any')
+  await nats.fails(schedule('s.minimal', '--minimal-requests'), 8, 'would delete the messages')
+  const line = schedule('s.repeated', '--minimal-requests')
+  expect(await nats.each([line, line])).toMatchObject([{code: 0}, {code: 0}])
 })
 
-test.each([
-  ['s.expected', (seq: number) => `-H Nats-Expected-Last-Subject-Sequence:${seq}`],
-  ['s.typed', () => "-H 'Nats-Schedule:@every 1h'"],
-])('headers of the user skip the check: %s', async (subject, flags) => {
+test.each(['--jetstream', ''])('a schedule in headers is refused too, with "%s"', async (flag) => {
+  const subject = `s.typed${flag}`
+  const line = `pub ${subject} x -H 'Nats-Schedule:@every 1h' -H Nats-Schedule-Target:s.due ${flag}`
   await client.storeNumbers(subject, 1)
+  await nats.fails(line, 8, '-H Nats-Rollup:sub')
+  expect(await read(subject)).toBe('0\n')
+  expect(await nats(line, GO)).toMatchObject({code: 0})
+  await until(async () => (await read(subject)) === 'x\n')
+  expect(await nats(line)).toMatchObject({code: 0})
+})
+
+test('an expected sequence of the user skips the check', async () => {
+  await client.storeNumbers('s.expected', 1)
   const {state} = await client.api('STREAM.INFO.S')
-  expect((await nats(schedule(subject, flags(state.last_seq)))).code).toBe(0)
+  const header = `-H Nats-Expected-Last-Subject-Sequence:${state.last_seq}`
+  expect((await nats(schedule('s.expected', header))).code).toBe(0)
 })
 
 test('a stream without schedules says so, also if the subject has messages', async () => {

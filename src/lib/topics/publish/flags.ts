@@ -1,3 +1,4 @@
+import {followsGoClient} from '#core/base/compat.ts'
 import {MissingArgument, UsageError} from '#core/base/errors.ts'
 import {toRfc3339} from '#core/base/units.ts'
 import {
@@ -55,8 +56,27 @@ const TIMING_FLAG_NAMES = [
   'schedule-cron',
 ] as const
 
-export const isScheduled = (flags: ScheduleFlags): boolean =>
+const isScheduled = (flags: ScheduleFlags): boolean =>
   SCHEDULE_FLAG_NAMES.some((name) => flags[name] !== undefined)
+
+/** With one of these headers, the user has decided what a schedule may replace. */
+const UNGUARDED_HEADERS = /^Nats-(Rollup|Batch-Id|Expected-Last-.*)$/
+
+/**
+ * Whether a message is a schedule that must not delete other messages (see `ScheduleGuard`). The
+ * Go client publishes the header Nats-Schedule without a check.
+ *
+ * @param userHeaders its headers before the flags add their own
+ */
+export function isGuardedSchedule(userHeaders: HeaderList = [], flags: ScheduleFlags): boolean {
+  if (userHeaders.some(([name]) => UNGUARDED_HEADERS.test(name))) return false
+  const hasHeader = userHeaders.some(([name]) => name === 'Nats-Schedule')
+  return hasHeader ? !followsGoClient() : isScheduled(flags)
+}
+
+/** Whether the command line may publish a guarded schedule, which needs an acknowledgement. */
+export const needsScheduleGuard = (flags: PublishFlags): boolean =>
+  isScheduled(flags) || isGuardedSchedule(parseHeaders(flags.header), flags)
 
 /** @param userHeaders those of -H, which can give the timing and the target in place of flags */
 function checkSchedule(flags: ScheduleFlags, userHeaders: HeaderList): void {
@@ -241,7 +261,7 @@ export const redundantFlags: RedundantFlags[] = [
 ]
 
 export const usesJetStream = (flags: PublishFlags): boolean =>
-  Boolean(flags.jetstream || flags.atomic || isScheduled(flags))
+  Boolean(flags.jetstream || flags.atomic || needsScheduleGuard(flags))
 
 /**
  * Checks the command line before connecting.

@@ -4,22 +4,20 @@
 // the sequence of the last one: this is a conflict. If that message may be replaced, the schedule
 // is sent again, and expects this sequence.
 import {deferred} from '@nats-io/nats-core'
+import {followsGoClient} from '#core/base/compat.ts'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, toInteger} from '#core/base/integers.ts'
 import {delay} from '#core/base/timer.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ApiError, isWrongSequence} from '#core/jetstream/api/api-error.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {streamSettings} from '#core/jetstream/api/streams.ts'
 import type {PubAck} from '#core/jetstream/publish/outcome.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
-import type {HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 const EXPECTED_SEQUENCE_HEADER = 'Nats-Expected-Last-Subject-Sequence'
-/** With one of these headers, the user has decided what the message may replace. */
-const UNGUARDED_HEADERS = /^Nats-(Rollup|Schedule|Batch-Id|Expected-Last-.*)$/
 /** These identify an earlier schedule, and a marker that the server left for deleted messages. */
 const REPLACEABLE_HEADERS = /^Nats-(Schedule|Marker-Reason)$/
 /** The last sequence of a subject without messages. */
@@ -48,15 +46,6 @@ export class ScheduleGuard {
   constructor(api: JetStreamApi, reporter: Reporter) {
     this.api = api
     this.reporter = reporter
-  }
-
-  /**
-   * Whether a schedule is to be guarded.
-   *
-   * @param userHeaders its headers before the flags add their own Nats-Schedule
-   */
-  static applies(userHeaders: HeaderList = []): boolean {
-    return !userHeaders.some(([name]) => UNGUARDED_HEADERS.test(name))
   }
 
   /** Waits for the pending schedule of a subject, or without a subject for all pending ones. */
@@ -140,6 +129,10 @@ export class ScheduleGuard {
   ): Promise<'replace' | 'gone'> {
     const {stream = ''} = conflict
     const last = await this.tryToRead(stream, seq)
+    if (last === 'unreadable' && !followsGoClient()) {
+      const reason = `it would delete the messages on "${subject}", which this user cannot read`
+      throw createRefusal(reason, conflict)
+    }
     if (last === 'unreadable') {
       const whoDoesNot = this.api.hasMinimalRequests
         ? '--minimal-requests does not'
@@ -156,7 +149,7 @@ export class ScheduleGuard {
     if (headers?.some(([name]) => REPLACEABLE_HEADERS.test(name))) return 'replace'
 
     // A stream that allows no schedules refuses the next attempt itself, with the right reason.
-    const info = await this.api.optional((api) => streamInfo(api, stream))
+    const info = await this.api.optional((api) => streamSettings(api, stream))
     if (info && !info.config.allow_msg_schedules) return 'replace'
     throw createRefusal(
       `it would delete the messages that ${stream} has on "${last.subject}"`,
@@ -166,12 +159,13 @@ export class ScheduleGuard {
 
   /**
    * Returns undefined if the message does not exist, and `unreadable` if the request was refused,
-   * was omitted for --minimal-requests, or did not reach the stream.
+   * or did not reach the stream. --minimal-requests omits it only if the schedule is then stored.
    */
   private async tryToRead(stream: string, seq: Integer) {
     const read = async (api: JetStreamApi) => ({message: await getMessage(api, stream, {seq})})
     // The stream can be in another domain, or in an account that exports only its subjects.
-    const response = await this.api.safetyCheck(read).catch((error) => {
+    const need = followsGoClient() ? 'safetyCheck' : 'ifPermitted'
+    const response = await this.api[need](read).catch((error) => {
       const {exitCode} = describeError(error)
       if (exitCode !== ExitCode.NotFound && exitCode !== ExitCode.NoResponders) throw error
     })

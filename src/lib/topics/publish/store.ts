@@ -25,8 +25,9 @@ import {publishBatch, WAIT_AFTER_INTERRUPT_MS} from './batch.ts'
 import {
   createPacer,
   hasPauses,
-  isScheduled,
+  isGuardedSchedule,
   MAX_LOGGED_MESSAGES,
+  needsScheduleGuard,
   type PublishFlags,
   withSchedule,
 } from './flags.ts'
@@ -136,7 +137,9 @@ class StoreRun {
     this.signal = signal
     this.unit = chooseUnit(composer, flags)
     this.refusals = new Refusals(this.unit)
-    this.scheduleGuard = isScheduled(flags) ? new ScheduleGuard(api, output.reporter) : undefined
+    this.scheduleGuard = needsScheduleGuard(flags)
+      ? new ScheduleGuard(api, output.reporter)
+      : undefined
     this.isBulk = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isBulk && !flags.quiet ? new Progress(flags.count) : undefined
     this.maxPayload = getServerInfo(api.connection).max_payload
@@ -217,7 +220,7 @@ class StoreRun {
       if (interruptedOrRefused.aborted) return
 
       // Look at the user's headers before `withSchedule` adds its own.
-      const isGuarded = scheduleGuard && ScheduleGuard.applies(message.headers)
+      const isGuarded = scheduleGuard && isGuardedSchedule(message.headers, flags)
       message.headers = withSchedule(message.headers, flags, Date.now())
       if (isGuarded) scheduleGuard.begin(message)
       publisher.send(message)

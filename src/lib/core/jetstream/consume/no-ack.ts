@@ -1,26 +1,33 @@
+import {followsGoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {ConsumerInfo} from '../api/consumers.ts'
 import {describeRefusal} from '../api/permissions.ts'
-import {streamInfo} from '../api/streams.ts'
+import {streamSettings} from '../api/streams.ts'
 
-/** For --no-ack: with the ack policy `none`, a delivery counts as an acknowledgement. */
-export async function warnIfDeliveryDeletes(
+/**
+ * For --no-ack: with the ack policy `none`, a delivery counts as an acknowledgement.
+ *
+ * @throws UsageError if the stream would delete the messages; NATS_COMPAT=go only warns
+ */
+export async function refuseIfDeliveryDeletes(
   api: JetStreamApi,
   {stream_name: stream, name, config}: ConsumerInfo,
   reporter: Reporter,
 ): Promise<void> {
   if (config.ack_policy !== 'none') return
-  const info = await api.safetyCheck((api) => streamInfo(api, stream))
-  if (!info) {
+  const title = `Consumer ${stream} > ${name}`
+  const settings = await api.safetyCheck((api) => streamSettings(api, stream))
+  if (!settings) {
     const reason = describeRefusal(api, 'read the stream')
-    reporter.inform(
-      `Consumer ${stream} > ${name}: not checked whether delivery deletes messages: ${reason}`,
-    )
+    reporter.inform(`${title}: not checked whether delivery deletes messages: ${reason}`)
   }
-  if (!info || info.config.retention === 'limits') return
+  if (!settings || settings.config.retention === 'limits') return
 
-  reporter.warn(
-    `Consumer ${stream} > ${name}: its ack policy is none, so the stream deletes delivered messages despite --no-ack; \`nats stream cat\` reads without consuming`,
-  )
+  const problem = `${title}: its ack policy is none, so the stream deletes delivered messages despite --no-ack`
+  const advice = `\`${shellLine`nats stream cat ${stream}`}\` reads without consuming`
+  if (!followsGoClient()) throw new UsageError(problem, `${advice}; to consume, omit --no-ack`)
+  reporter.warn(`${problem}; ${advice}`)
 }

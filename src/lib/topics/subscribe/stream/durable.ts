@@ -15,7 +15,7 @@ import {
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {sendConsumer} from '#core/jetstream/api/destructive/requests.ts'
 import {isAtEnd} from '#core/jetstream/consume/look-up.ts'
-import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
+import {refuseIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
 import {Pull} from '#core/jetstream/consume/pull.ts'
 import {Push} from '#core/jetstream/consume/push.ts'
 import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
@@ -61,7 +61,7 @@ export async function openDurable(
       'use another consumer, or nats backup stream',
     )
   }
-  if (flags.ack === false) await warnIfDeliveryDeletes(api, info, reporter)
+  if (flags.ack === false) await refuseIfDeliveryDeletes(api, info, reporter)
 
   const acknowledged = expectsAcks && flags.ack !== false && !onlyCountsMessages(flags)
   const subscribing = `Subscribing to JetStream Stream "${stream}" using`
