@@ -11,10 +11,10 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
   readonly impact = 'writes'
   static override summary = 'Run benchmark clients for another machine'
   static override description =
-    'An agent is a service that `nats bench … --agents` finds. It runs the clients of benchmarks over its own connections, which --context, --server and so on select. It accepts one coordinator at a time, enforces its limits, and runs until interrupted.'
+    'An agent is a service that `nats bench … --agents` finds. It runs the clients of benchmarks over its own connections, which --context, --server and so on select. Everybody who can reach it can use that login within --subjects. It accepts one coordinator at a time, and runs until interrupted.'
   static override examples = examples(
     '& nats bench pub bench.orders --msgs 10k --agents 1; kill -INT $!',
-    '--context prod --control-context local --max-clients 50 --max-rate 100k --subjects "bench.>"',
+    '--context prod --control-context local --max-clients 50 --max-rate 100k --subjects "load.>"',
   )
   static override flags = {
     'control-context': textFlag('NAME', 'Context for the control connection to the coordinator'),
@@ -37,6 +37,8 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
 
     for (const pattern of subjects ?? []) checkSubject(pattern, '--subjects', {wildcards: true})
     const {Agent} = await import('#topics/bench/run/agent/agent.ts')
+    const {DEFAULT_ACCESS} = await import('#topics/bench/run/agent/limits.ts')
+    const access = subjects ? {subjects} : DEFAULT_ACCESS
     const settings = await this.settings()
     const control = await (context === undefined
       ? this.connect()
@@ -50,7 +52,7 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
       host,
       version,
       reporter: this.reporter,
-      limits: {clients: flags['max-clients'], rate: flags['max-rate'], subjects},
+      limits: {clients: flags['max-clients'], rate: flags['max-rate'], ...access},
       log: (event, text, facts) => {
         this.notice(text)
         this.emit({event, time: new Date().toISOString(), ...facts})

@@ -13,7 +13,7 @@ test('an agent closes the connection of a client that cannot start its work', as
   const agent = nats.start('bench agent --name a1')
   await agent.waitFor('stderr', /is ready for/)
 
-  const {stderr} = await nats('bench pub large --size 2MiB --msgs 1 --agents 1 --timeout 30s')
+  const {stderr} = await nats('bench pub bench.large --size 2MiB --msgs 1 --agents 1 --timeout 30s')
   expect(stderr).toContain('exceeds the maximum payload')
   // Only the control connection of the agent is left.
   await until(async () => (await countConnections()) === 1, 10_000)

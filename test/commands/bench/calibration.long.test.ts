@@ -110,7 +110,9 @@ describe('a known delay', () => {
       await agent.waitFor('stderr', /is ready for/)
     }
 
-    const {clients} = await expectDelay(`latency agents --clients 4 --msgs 200 --agents 2 ${flags}`)
+    const {clients} = await expectDelay(
+      `latency bench.agents --clients 4 --msgs 200 --agents 2 ${flags}`,
+    )
     expect(new Set(clients.map(({agent}) => agent))).toEqual(new Set(['a', 'b']))
   })
 })

@@ -31,7 +31,7 @@ describe('servers', () => {
     await agent.waitFor('stderr', /is ready for/)
     const {result} = await bench(
       cluster[0]!.nats,
-      'pub x --clients 3 --msgs 9 --agents 1 --timeout 60s',
+      'pub bench.x --clients 3 --msgs 9 --agents 1 --timeout 60s',
     )
     expect(listServers(result)).toEqual([c, b, c])
     expect(result.server).toMatchObject({name: c, url: cluster[2]!.url})
@@ -210,7 +210,7 @@ describe('--random-payload', () => {
     await nats.start(`bench agent -s ${url}`).waitFor('stderr', /is ready for/)
     for (const isRandom of [true, false]) {
       const jobs = '[{kind: service serve}, {kind: service request, msgs: 100}]'
-      const plan = `{defaults: {subject: s, size: 32KiB, random-payload: ${isRandom}}, stages: [{name: s, jobs: ${jobs}}]}`
+      const plan = `{defaults: {subject: bench.s, size: 32KiB, random-payload: ${isRandom}}, stages: [{name: s, jobs: ${jobs}}]}`
       const {code, stderr} = await nats(['bench', 'run', plan, '--agents', '1', '--timeout', '60s'])
       expect(code, stderr).toBe(0)
       expect(measure()).toBeCloseTo(isRandom ? 1 : 0, 1)

@@ -93,7 +93,7 @@ describe.each(Object.entries(MODES))('with %s', (_, mode) => {
     const {nc} = await connectTo(server.url)
     nc.subscribe('work', {callback: (_, request) => void setTimeout(() => request.respond(), 300)})
     const agents = flags
-      ? [1, 2, 3, 4].map(() => server.nats.start('bench agent', {timeout: 300_000}))
+      ? [1, 2, 3, 4].map(() => server.nats.start('bench agent --subjects >', {timeout: 300_000}))
       : []
     await Promise.all(agents.map((agent) => agent.waitFor('stderr', /is ready/)))
 

@@ -143,7 +143,7 @@ test('Ctrl+C prints what is known', async () => {
 })
 
 test('works with agents, which also record the latencies over time', async () => {
-  const agent = nats.start('bench agent --name one')
+  const agent = nats.start('bench agent --name one --subjects far')
   await agent.waitFor('stderr', /is ready for/)
   const {highest_rate, runs} = await search(
     `js pub async far --create --purge --stream FAR ${SHORT} --assert 'p99 < 1m' --agents one --timeout 1m`,

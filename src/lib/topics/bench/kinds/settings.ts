@@ -6,6 +6,9 @@ import type {BenchOptions} from '../plan/flags.ts'
 import {
   type BucketPlan,
   type ConsumerPlan,
+  DEFAULT_BUCKET,
+  DEFAULT_OBJECT_STORE,
+  DEFAULT_STREAM,
   GIB,
   OWN_CONSUMER,
   type StreamPlan,
@@ -35,7 +38,7 @@ export const planStorage = ({storage, replicas, maxbytes}: BenchOptions) => ({
  */
 export function planStream(options: BenchOptions): StreamPlan {
   const {
-    stream: name = 'benchstream',
+    stream: name = DEFAULT_STREAM,
     create,
     purge,
     dedup,
@@ -91,7 +94,7 @@ export function planConsumer(options: BenchOptions): ConsumerPlan {
  *
  * @throws UsageError for an invalid name
  */
-export const planKvBucket = ({bucket = 'benchbucket', randomize}: BenchOptions): BucketPlan => ({
+export const planKvBucket = ({bucket = DEFAULT_BUCKET, randomize}: BenchOptions): BucketPlan => ({
   name: checkBucket(bucket),
   randomize: randomize || undefined,
 })
@@ -101,6 +104,6 @@ export const planKvBucket = ({bucket = 'benchbucket', randomize}: BenchOptions):
  *
  * @throws UsageError for an invalid name
  */
-export const planObjectStore = ({bucket = 'benchobjects'}: BenchOptions): BucketPlan => ({
+export const planObjectStore = ({bucket = DEFAULT_OBJECT_STORE}: BenchOptions): BucketPlan => ({
   name: checkBucket(bucket),
 })

@@ -102,9 +102,11 @@ export const limitFlags = {
     Number.MAX_SAFE_INTEGER,
     'RATE',
   ),
-  subjects: repeatable('PATTERN', 'Allow only these subjects, also for streams and buckets', {
-    isOneSubject: true,
-  }),
+  subjects: repeatable(
+    'PATTERN',
+    'Allow these subjects, also for streams and buckets (default bench.> and the default stream and buckets)',
+    {isOneSubject: true},
+  ),
 }
 
 export const createAssertFlag = (summary: string) =>

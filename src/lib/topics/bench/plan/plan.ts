@@ -3,6 +3,7 @@
 // Plans are printed as JSON. Agents, which run clients on other machines, can have another version
 // and get a `Share` for each client. So the names of the fields of both must not change.
 
+import {MASK} from '#core/base/secrets.ts'
 import {bytes, duration, goDuration} from '#core/output/human.ts'
 
 /**
@@ -56,6 +57,15 @@ export type BenchmarkSettings = {
   assertions?: string[]
 }
 
+/** A header without its value, which can be a secret. */
+export const maskHeader = (header: string): string => header.replace(/:.*/s, `:${MASK}`)
+
+/** A plan as results record it. */
+export const maskHeaders = <Plan extends BenchmarkSettings>(plan: Plan): Plan => ({
+  ...plan,
+  headers: plan.headers?.map(maskHeader),
+})
+
 export type SettingName = keyof BenchmarkSettings
 
 /** The settings of a kind that always has the optional settings `Has`. */
@@ -76,6 +86,10 @@ export type StreamPlan = {
   dedupWindow?: number
   persistAsync?: boolean
 }
+
+export const DEFAULT_STREAM = 'benchstream'
+export const DEFAULT_BUCKET = 'benchbucket'
+export const DEFAULT_OBJECT_STORE = 'benchobjects'
 
 /** The consumer that a benchmark creates and deletes. */
 export const OWN_CONSUMER = 'nats-bench'

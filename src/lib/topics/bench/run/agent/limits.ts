@@ -7,6 +7,7 @@ import {SILENT} from '#core/output/reporter.ts'
 import {assignRoles, assignShares} from '../../kinds/client-shares.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import type {ClientRole} from '../../plan/plan.ts'
+import {DEFAULT_BUCKET, DEFAULT_OBJECT_STORE, DEFAULT_STREAM} from '../../plan/plan.ts'
 import {BenchClient} from '../../workload/client.ts'
 
 /** What an agent allows its jobs: --max-clients, --max-rate and --subjects. */
@@ -14,7 +15,15 @@ export type AgentLimits = {
   clients?: number
   /** Messages per second over all clients. */
   rate?: number
-  subjects?: string[]
+  subjects: string[]
+  /** A stream that may be read whatever its subjects are. */
+  stream?: string
+}
+
+/** Without --subjects. An agent uses its own login for everybody who can reach it. */
+export const DEFAULT_ACCESS = {
+  subjects: ['bench.>', `$KV.${DEFAULT_BUCKET}.>`, `$O.${DEFAULT_OBJECT_STORE}.>`],
+  stream: DEFAULT_STREAM,
 }
 
 /** The load of a job, which counts towards the limits. */
@@ -66,7 +75,6 @@ function describeForbiddenSubject(
   subjects: string[],
   {subjects: allowed}: AgentLimits,
 ): string | undefined {
-  if (!allowed) return undefined
   const outside = subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
   return outside && `its --subjects ${allowed.join(', ')} do not include ${outside}`
 }
@@ -96,8 +104,9 @@ export async function checkStreamSubjects(
   limits: AgentLimits,
   settings: Settings,
 ): Promise<void> {
-  const {stream, subject} = plan
-  if (!limits.subjects || !stream || subject !== undefined) return
+  const {stream, subject, kind} = plan
+  const isRead = subject === undefined || kinds[kind].subscribers !== undefined
+  if (!stream || !isRead || stream.name === limits.stream) return
 
   const client = await BenchClient.open(settings, SILENT)
   try {
