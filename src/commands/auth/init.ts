@@ -13,7 +13,11 @@ import {isStdout} from '#core/os/files.ts'
 import {refuseExisting} from '#topics/auth/files.ts'
 import {serviceUrl} from '#topics/auth/flags.ts'
 import {listNextSteps, renderSummary} from '#topics/auth/init/advice.ts'
-import {refuseOtherUrls, refuseTakenContexts} from '#topics/auth/init/checks.ts'
+import {
+  refuseOtherUrls,
+  refuseSystemAccount,
+  refuseTakenContexts,
+} from '#topics/auth/init/checks.ts'
 import {renderServerConfig, Setup} from '#topics/auth/init/setup.ts'
 import {untrustedAccounts} from '#topics/auth/resolver/server-config.ts'
 import {isSystem} from '#topics/auth/store/select.ts'
@@ -57,6 +61,7 @@ export default class AuthInit extends NatsCommand {
 
     const givenUrls = flags.url?.split(',').map(parseUrl)
     const existing = readOperator(name)
+    refuseSystemAccount(existing, flags.account)
     if (!existing) {
       refuseTakenContexts(name)
       refuseExisting(output, flags.force)

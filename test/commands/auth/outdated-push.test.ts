@@ -87,18 +87,15 @@ test('a deletion that is later than every known time is explained', async () => 
   expect(stderr).not.toContain('--force')
 })
 
-test('--all does not undo a revocation, and pushes the other accounts', async () => {
+test('an account is not signed again to undo a revocation', async () => {
   const {run, account, copy, logIn} = await startAhead()
   const old = copy()
   await run('auth account edit APP --revoke app', account('push APP --force'))
-  await old.run('auth account add SHOP --defaults')
 
   const before = old.claimsOf('APP')
-  const {stdout} = await old.fails(account('push --all --force'), 9, 'some accounts were not')
-  expect(stdout).toMatch(/pull APP --save.*push APP --force.*account SHOP.*Update completed/s)
+  for (const what of ['--all', 'APP']) {
+    await old.fails(account(`push ${what} --force`), 8, 'would undo the revocation of user app')
+  }
   expect(old.claimsOf('APP')).toEqual(before)
   expect(await logIn()).toBe(4)
-
-  await old.fails(account('push APP --force'), 0, SIGNED_AGAIN)
-  expect(await logIn()).toBe(0)
 })

@@ -6,14 +6,13 @@ import {nats} from '#support/run/cli.ts'
 
 const QUIET = {code: 0, stderr: ''}
 
-test("warns that it undoes a colleague's revocation, and asks in a terminal", async () => {
-  const {home, run, codes, server, push} = await startOperator()
-  await run('auth user add leaver APP --defaults --credential leaver.creds')
+test("warns that it undoes a colleague's edit, and asks in a terminal", async () => {
+  const {home, run, push} = await startOperator()
   const old = place()
   cpSync(home, old.home, {recursive: true})
-  await run('auth account edit APP --revoke leaver', push('APP'))
+  await run('auth account edit APP --subscriptions 5', push('APP'))
   await old.run('auth account edit APP --connections 50')
-  const undone = 'WARNING: account APP: the revocation of user leaver is undone'
+  const undone = 'the push replaces a different version of account APP'
 
   await old.fails(push('--all --dry-run'), 10, undone)
   const asking = nats.inTerminal(push('APP'), old.options)
@@ -21,7 +20,6 @@ test("warns that it undoes a colleague's revocation, and asks in a terminal", as
   expect(asking.stdout()).not.toContain('continues')
   asking.write('n\r')
   expect(await asking.done).toMatchObject({code: 1})
-  expect(await codes(`rtt --no-context --server ${server.url} --creds leaver.creds`)).toEqual([4])
 
   const {code, stderr} = await nats(push('APP'), old.options)
   expect({code, stderr}).toEqual({code: 0, stderr: expect.stringContaining(undone)})
@@ -54,13 +52,13 @@ test('shows what a push from a fresh checkout removes', async () => {
   expect(await nats(push('APP'), options)).toMatchObject(QUIET)
 })
 
-test('warns after the files of the store went back to an earlier version', async () => {
+test('refuses after the files of the store went back to an earlier version', async () => {
   const {home, options, file, run, push} = await startOperator()
   cpSync(file('stores'), `${home}/earlier`, {recursive: true})
   await run('auth account edit APP --revoke app', push('APP'), 'auth account edit APP --tags a')
   cpSync(`${home}/earlier`, file('stores'), {recursive: true})
   await run('auth account edit APP --tags b')
-  expect((await nats(push('APP'), options)).stderr).toContain('revocation of user app is undone')
+  await nats.fails(push('APP'), 8, 'would undo the revocation of user app', options)
 })
 
 test('fails for a signing key that the servers do not trust', async () => {

@@ -17,18 +17,17 @@ import {
   findTrustedKeys,
   isNewer,
   listDistrusting,
+  listUnreviewedKeys,
   markUntrustedSigner,
   mayUndoChanges,
   type TrustedKeys,
 } from '#topics/auth/resolver/push-review.ts'
 import {
-  explainKeptRevocation,
   explainLateDeletion,
   explainSigningError,
   needsReissue,
   reissue,
   suggestReissue,
-  undoesRevocation,
 } from '#topics/auth/resolver/reissue.ts'
 import {
   type Audience,
@@ -39,6 +38,10 @@ import {
   type Update,
   type VersionOnServers,
 } from '#topics/auth/resolver/resolver.ts'
+import {
+  checkRevocationsArrived,
+  refuseDroppedRevocations,
+} from '#topics/auth/resolver/revocations.ts'
 import {shownTime} from '#topics/auth/show/render.ts'
 import {accountArg, chooseAccount, chooseOperator, operatorFlag} from '#topics/auth/store/select.ts'
 import {type Account, listAccounts} from '#topics/auth/store/store.ts'
@@ -62,7 +65,7 @@ export default class AuthAccountPush extends ResolverCommand {
   readonly impact = 'writes'
   static override summary = 'Push an account to the servers'
   static override description =
-    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Needs a confirmation to overwrite a newer version, or if the new limits delete or hide streams. It signs the account again if the servers require that. --all does not sign an account again if that would undo a revocation. If the account was not edited here from the version on the servers, it shows what it replaces. The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
+    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Needs a confirmation to overwrite a newer version, or if the new limits delete or hide streams. It signs the account again if the servers require that. If the account was not edited here from the version on the servers, it shows what it replaces, needs a confirmation to add a signing key, and refuses to drop a revocation (8). The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
   static override examples = examples('SHOP --context ACME-sys', '--all --force --context ACME-sys')
   static override args = {account: accountArg}
   static override flags = {
@@ -107,6 +110,7 @@ export default class AuthAccountPush extends ResolverCommand {
   /** Pushes the account even if the servers already have this version. */
   private async pushSingle(target: Target, account: Account, flags: PushFlags) {
     const serverVersion = await lookUp(target, account.claims.sub)
+    await refuseDroppedRevocations(target, account)
     const losesStreams = await this.warnOfLostStreams(account, serverVersion)
     const hasAsked =
       isOnServers(serverVersion) && (await this.confirmReplacement(account, serverVersion, flags))
@@ -116,6 +120,7 @@ export default class AuthAccountPush extends ResolverCommand {
 
     const result = await this.pushAndReport(target, account, serverVersion, flags)
     checkAccepted([result], result)
+    await checkRevocationsArrived(target, account, result)
     return result
   }
 
@@ -156,6 +161,12 @@ export default class AuthAccountPush extends ResolverCommand {
         flags,
       )
     }
+    // Somebody may have removed such a key on the servers, because it has leaked.
+    const keys = listUnreviewedKeys(account, serverVersion)
+    if (keys.length > 0) {
+      const question = `Add ${counted(keys.length, 'signing key')} to the servers' version of account ${account.name}?`
+      return this.changes.confirm(question, flags)
+    }
     if (warnings.length === 0 || !mayUndoChanges(account, serverVersion)) return false
 
     // A script is only warned: its own changes look the same if nsc or git brought them.
@@ -166,6 +177,7 @@ export default class AuthAccountPush extends ResolverCommand {
   /** Shows how accounts differ on the servers. Unless it is a dry run, it asks and pushes them. */
   private async pushDiffering(target: Target, accounts: Account[], flags: PushFlags) {
     const {differences, differing} = await this.showDifferences(target, accounts, flags)
+    for (const {account} of differing) await refuseDroppedRevocations(target, account)
     const onlyOnServers = flags.all ? await this.warnOfOnlyOnServers(target, accounts) : undefined
     const result = {differences, accounts: [] as Pushed[], only_on_servers: onlyOnServers}
 
@@ -180,6 +192,7 @@ export default class AuthAccountPush extends ResolverCommand {
       result.accounts.push(await this.pushAndReport(target, account, serverVersion, flags))
     }
     checkAccepted(result.accounts, result)
+    for (const {account} of differing) await checkRevocationsArrived(target, account, result)
     return result
   }
 
@@ -251,8 +264,7 @@ export default class AuthAccountPush extends ResolverCommand {
 
   /**
    * If servers have refused the JWT as too old, and the user has agreed to replace a newer version,
-   * reissues the account and sends it again. With --all, it does not do so if that would undo a
-   * revocation or bring back a deleted account.
+   * reissues the account and sends it again. With --all, it does not bring back a deleted account.
    *
    * @param updates the answers to the first attempt
    * @returns the answers to the last attempt
@@ -264,10 +276,6 @@ export default class AuthAccountPush extends ResolverCommand {
     updates: Update[],
     flags: PushFlags,
   ): Promise<Update[]> {
-    if (flags.all && undoesRevocation(account, serverVersion)) {
-      return explainKeptRevocation(updates, account)
-    }
-
     // With --all or a newer version, the user has answered a question by now.
     const isConfirmed = flags.force || flags.all || isNewer(serverVersion, account)
     const mayRestoreDeleted = !flags.all

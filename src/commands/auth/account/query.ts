@@ -1,6 +1,6 @@
 import {Args, examples, Flags, forceOverrideFlag, textFlag} from '#core/flags/flags.ts'
 import {isStdout} from '#core/os/files.ts'
-import {planAccountImport} from '#topics/auth/change/import.ts'
+import {planAccountPull} from '#topics/auth/change/import.ts'
 import {writeNew} from '#topics/auth/files.ts'
 import {ResolverCommand} from '#topics/auth/resolver/command.ts'
 import {query} from '#topics/auth/resolver/resolver.ts'
@@ -11,7 +11,7 @@ export default class AuthAccountQuery extends ResolverCommand {
   readonly impact = 'reads'
   static override summary = 'Show an account as stored on the servers'
   static override description =
-    'Needs a user of the system account, and servers with the NATS resolver.'
+    'Needs a user of the system account, and servers with the NATS resolver. --save keeps revocations that only the store has.'
   static override aliases = ['auth:account:pull']
   static override examples = examples(
     'SHOP shop.jwt --context ACME-sys',
@@ -44,7 +44,7 @@ export default class AuthAccountQuery extends ResolverCommand {
 
     if (!isStdout(args.output)) this.log(renderAccountClaims(claims.name ?? claims.sub, claims))
     if (flags.save) {
-      const plan = planAccountImport(await chooseOperator(this.reporter, operator), {jwt, claims})
+      const plan = planAccountPull(await chooseOperator(this.reporter, operator), {jwt, claims})
       await this.store(plan, flags)
       this.notice(`Saved ${plan.title} in the store`)
     }

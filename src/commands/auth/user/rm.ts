@@ -6,7 +6,7 @@ import {confirmationFlags, examples, Flags} from '#core/flags/flags.ts'
 import {readTextIfExists} from '#core/os/files.ts'
 import {compareAccess} from '#topics/auth/access/compare.ts'
 import {announceEdit} from '#topics/auth/access/effect.ts'
-import {addRevocation} from '#topics/auth/account/revocations.ts'
+import {addRevocation, revokeRetiredKey} from '#topics/auth/account/revocations.ts'
 import {changeAccount} from '#topics/auth/change/change.ts'
 import {removeUser} from '#topics/auth/change/user.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
@@ -39,7 +39,7 @@ export default class AuthUserRm extends AccountCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove a user'
   static override description =
-    'Existing credentials stay valid until they expire or are revoked. --revoke revokes them; push the account afterwards with `nats auth account push`. With --revoke, NAME can be the public key of a user without stored files.'
+    'Existing credentials stay valid until they expire or are revoked. --revoke revokes them, also if they are dated up to a day ahead; push the account afterwards with `nats auth account push`. With --revoke, NAME can be a public key, also of a user without stored files; that key can get new credentials at once.'
   static override aliases = ['auth:user:remove', 'auth:user:delete']
   static override examples = examples('alice SHOP --revoke --force')
   static override args = userArgs
@@ -86,7 +86,9 @@ export default class AuthUserRm extends AccountCommand {
     )
 
     if (flags.revoke) {
-      await changeAccount(this.reporter, account, ({nats}) => addRevocation(nats, account, key))
+      // A key that the line names may belong to somebody else, who needs new credentials for it.
+      const revoke = args.name === key ? addRevocation : revokeRetiredKey
+      await changeAccount(this.reporter, account, ({nats}) => revoke(nats, account, key))
     }
     if (hasFile) await removeUser({name, file: target.file, account})
 

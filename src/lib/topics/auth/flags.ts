@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {maskServerUrls} from '#core/base/secrets.ts'
+import {shownUrl} from '#core/connection/settings/shown-urls.ts'
 import {
   Flags,
   type FlagValues,
@@ -72,7 +72,7 @@ function parseUrl(text: string): URL | undefined {
 export function checkWebUrl(flag: string, text: string): void {
   if (!parseUrl(text)?.hostname) {
     throw new UsageError(
-      `${flag}: ${maskServerUrls(text)} is not the URL of a web page`,
+      `${flag}: ${shownUrl(text)} is not the URL of a web page`,
       'use a URL such as https://example.com',
     )
   }
@@ -82,7 +82,7 @@ function checkServerUrl(flag: string, text: string, schemes: string[]): void {
   const url = parseUrl(text)
   if (url?.host && schemes.includes(url.protocol.slice(0, -1))) return
   throw new UsageError(
-    `${flag}: ${maskServerUrls(text)} is not a valid URL for this flag`,
+    `${flag}: ${shownUrl(text)} is not a valid URL for this flag`,
     `the URL must begin with one of ${schemes.map((name) => `${name}://`).join(', ')}`,
   )
 }
@@ -94,12 +94,12 @@ export function serviceUrl(flag: string, text: string): string {
   const [, authority = ''] = url.split('://')
   if (authority.includes('@')) {
     throw new UsageError(
-      `${flag}: ${maskServerUrls(url)} has a login`,
+      `${flag}: ${shownUrl(url)} has a login`,
       'leave it out: the JWT of an operator is public',
     )
   }
   if (authority.includes('/')) {
-    throw new UsageError(`${flag}: ${maskServerUrls(url)} has a path`, 'leave it out')
+    throw new UsageError(`${flag}: ${shownUrl(url)} has a path`, 'leave it out')
   }
 
   return url

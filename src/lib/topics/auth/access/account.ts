@@ -45,7 +45,7 @@ export function compareAccounts(before: Account, after: Account): Effect[] {
 }
 
 /** The name of a user or account in the store, or else its public key. */
-function nameOf(account: Account, key: string): string {
+export function nameOf(account: Account, key: string): string {
   const entities = [
     ...listUsers(account, ignoreBroken),
     ...listAccounts(account.operator, ignoreBroken),

@@ -302,7 +302,7 @@ export async function reissueAccount(account: Account, earliest: number): Promis
 }
 
 /** Prefers the key that signed the account before. */
-function findAccountSigner({claims: {iss}, operator}: Account): KeyPair {
+export function findAccountSigner({claims: {iss}, operator}: Account): KeyPair {
   const signers = listAccountSigners(operator).toSorted(
     (a, b) => Number(b === iss) - Number(a === iss),
   )

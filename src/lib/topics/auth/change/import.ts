@@ -1,15 +1,26 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {copyDeeply} from '#core/base/objects.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {checkName} from '#core/connection/context-store/context.ts'
 import {writePrivateFile} from '#core/os/files.ts'
 import {compareAccess} from '../access/compare.ts'
 import {describeGains} from '../access/effect.ts'
-import {describeDifferences} from '../differences.ts'
-import type {Claims} from '../jwt/claims.ts'
 import {
+  describeRevocations,
+  listDroppedRevocations,
+  restoreRevocations,
+} from '../account/revocations.ts'
+import {describeDifferences} from '../differences.ts'
+import type {AccountClaims, Claims} from '../jwt/claims.ts'
+import {readJwt, signJwt} from '../jwt/jwt.ts'
+import {recordEdit} from '../store/lineage.ts'
+import {
+  type Account,
   accountFile,
   type Entity,
+  hasKey,
+  isTrusted,
   listAccountSigners,
   listAccounts,
   listUsers,
@@ -17,7 +28,7 @@ import {
   saveKey,
   userFile,
 } from '../store/store.ts'
-import {withStoreLock} from './change.ts'
+import {findAccountSigner, withStoreLock} from './change.ts'
 
 /** Where a JWT from outside goes in the store, and what it replaces there. */
 export type PlannedImport = {
@@ -31,6 +42,8 @@ export type PlannedImport = {
   /** Warnings about what it allows beyond the stored version. */
   gains: string[]
   warning?: string
+  /** Set if `jwt` is not the JWT from outside, but was edited from it. */
+  edit?: {before: Account; after: Account}
 }
 
 type Imported = {jwt: string; claims: Claims<object>}
@@ -49,6 +62,41 @@ export function planAccountImport(operator: Operator, imported: Imported): Plann
       ? describeGains(compareAccess({before: stored, after: {...stored, ...imported}}))
       : [],
     warning: isTrusted ? undefined : warning,
+  }
+}
+
+/**
+ * Plans to save the servers' version of an account, with the revocations that only the store has.
+ *
+ * @throws CliError if there are such revocations, but the account cannot be signed
+ */
+export function planAccountPull(operator: Operator, pulled: Imported): PlannedImport {
+  const stored = listAccounts(operator).find(({claims}) => claims.sub === pulled.claims.sub)
+  if (!stored) return planAccountImport(operator, pulled)
+  const before = {...stored, ...pulled} as Account
+  const dropped = listDroppedRevocations(stored.claims.nats, before.claims.nats)
+  if (dropped.length === 0) return planAccountImport(operator, pulled)
+
+  const {name} = stored
+  const revocations = describeRevocations(stored, dropped)
+  // Servers before 2.15.4 store JWTs with any signature. Signing such a JWT would make it valid.
+  if (!isTrusted(before) || !listAccountSigners(operator).some(hasKey)) {
+    const reason = isTrusted(before)
+      ? `the store has no key of operator ${operator.name}`
+      : `operator ${operator.name} has not signed their version`
+    throw new CliError(`the servers lack ${revocations}, which cannot be kept: ${reason}`, {
+      exitCode: ExitCode.Conflict,
+      hint: `to drop it, write their version to a file and import that: ${shellLine`nats auth account pull ${name} FILE`}, then \`nats auth import FILE\``,
+    })
+  }
+
+  const claims = copyDeeply(before.claims) as Account['claims']
+  restoreRevocations(stored.claims.nats, claims.nats)
+  const signed = readJwt<AccountClaims>(signJwt(claims, findAccountSigner(before)), stored.file)
+  return {
+    ...planAccountImport(operator, signed),
+    edit: {before, after: {...stored, ...signed}},
+    warning: `kept ${revocations}, which the servers lack; push the account, or undo it: ${shellLine`nats auth account edit ${name} --rm-revocation USER`}`,
   }
 }
 
@@ -106,10 +154,11 @@ export const describeImportConflict = ({title, differences}: PlannedImport): str
   [`The store has another version of ${title}, which this changes:`, ...differences].join('\n  ')
 
 export const saveImport = (
-  {operator, file, jwt}: PlannedImport,
+  {operator, file, jwt, edit}: PlannedImport,
   keys: KeyPair[] = [],
 ): Promise<void> =>
   withStoreLock(operator, () => {
     for (const key of keys) saveKey(key)
     writePrivateFile(file, jwt)
+    if (edit) recordEdit(edit.before, edit.after)
   })

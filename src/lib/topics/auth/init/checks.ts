@@ -1,7 +1,10 @@
-import {CliError, ExitCode} from '#core/base/errors.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {contextExists, readContext} from '#core/connection/context-store/store.ts'
+import {SYSTEM_ACCOUNT} from '../change/change.ts'
+import {isSystem} from '../store/select.ts'
 import type {Operator} from '../store/store.ts'
+import {readAccount} from '../store/store.ts'
 import {systemContextName} from './setup.ts'
 
 const listContextNames = (operatorName: string): string[] => [
@@ -17,6 +20,19 @@ export function refuseTakenContexts(operatorName: string): void {
       exitCode: ExitCode.Conflict,
       hint: 'choose another name',
     })
+  }
+}
+
+/** @throws UsageError if the application would be in the system account, and control all servers */
+export function refuseSystemAccount(operator: Operator | undefined, name: string): void {
+  const existing = operator && readAccount(operator, name)
+  // File systems may ignore the case of the name.
+  const isNewSystem = !operator?.claims.nats.system_account && name.toUpperCase() === SYSTEM_ACCOUNT
+  if (isNewSystem || (existing && isSystem(existing))) {
+    throw new UsageError(
+      `--account: ${name} is the system account, whose users control all servers`,
+      'choose another name for the account of applications',
+    )
   }
 }
 

@@ -60,6 +60,13 @@ export function describeTakenBack(account: Account, onServers: ResolvedAccount):
 export const mayUndoChanges = (account: Account, onServers: ResolvedAccount): boolean =>
   isEditedHere(account) || listGains(account, onServers).length > 0
 
+/** The keys that a push adds, if the account was not edited here from the servers' version. */
+export function listUnreviewedKeys(account: Account, onServers: ResolvedAccount): string[] {
+  if (descendsFrom(account, onServers.jwt)) return []
+  const listKeys = (version: Account) => listSigningKeys(version).map(({key}) => key)
+  return without(listKeys(account), listKeys({...account, ...onServers}))
+}
+
 const listGains = (account: Account, onServers: ResolvedAccount): string[] =>
   describeGains(compareAccess({before: {...account, ...onServers}, after: account}))
 

@@ -1,13 +1,10 @@
 // Servers 2.15.4 and later refuse a JWT that is older than the stored one, or than the deletion of
 // its account. If the user agrees, the push then reissues the account, which means signing it again
-// with a later time, and sends it a second time. Where that would undo a revocation, fails or does
-// not help, the `explain…` functions replace the messages of the refusals.
+// with a later time, and sends it a second time. Where that fails or does not help, the
+// `explain…` functions replace the messages of the refusals.
 
 import {describeError} from '#core/base/errors.ts'
-import {shellLine} from '#core/base/text.ts'
 import {delay} from '#core/base/timer.ts'
-import {overlap} from '#core/message/subject.ts'
-import {listUndone} from '../access/sharing.ts'
 import {reissueAccount} from '../change/change.ts'
 import type {Account} from '../store/store.ts'
 import {
@@ -30,29 +27,6 @@ const isRefusedAsDeleted = (update: Update): boolean =>
  */
 export const needsReissue = (updates: Update[], isGivenByName: boolean): boolean =>
   updates.some(isRefusedAsOutdated) && (isGivenByName || !updates.some(isRefusedAsDeleted))
-
-/** Whether a revoked user or activation token would be valid again. */
-export function undoesRevocation({claims: {nats}}: Account, before: VersionOnServers): boolean {
-  if (!before || before === 'memory') return false
-  const {revocations, exports = []} = before.claims.nats
-  const tokens = exports.flatMap((old) =>
-    (nats.exports ?? [])
-      .filter(({type, subject}) => type === old.type && overlap(subject, old.subject))
-      .flatMap((exported) => listUndone(old.revocations, exported.revocations)),
-  )
-  return tokens.length > 0 || listUndone(revocations, nats.revocations).length > 0
-}
-
-/**
- * Explains the refusals of an account whose push would undo a revocation. The new message no longer
- * counts as a refusal of an outdated JWT, so `suggestReissue` gives no hint for it.
- */
-export function explainKeptRevocation(updates: Update[], {name}: Account): Update[] {
-  const pull = shellLine`nats auth account pull ${name} --save`
-  const push = shellLine`nats auth account push ${name} --force`
-  const message = `it has a newer version with a revocation that this store lacks; get that version with \`${pull}\`, or undo the revocation with \`${push}\``
-  return updates.map((update) => (isRefusedAsOutdated(update) ? {...update, message} : update))
-}
 
 /** The hint for refusals that a new signature would resolve, if there are any. */
 export function suggestReissue(updates: Update[]): string | undefined {

@@ -1,7 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
-import {maxOfList} from '#core/base/integers.ts'
 import {isObject, tryJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {IncompleteAnswer, MIN_SILENCE_MS, Requester} from '#core/message/requester.ts'
@@ -162,15 +161,23 @@ export async function lookUp(audience: Audience, key: string): Promise<VersionOn
   return jwt ? readJwt<AccountClaims>(jwt, `account ${key}`, 'account') : undefined
 }
 
-/** The time (s) of the newest version of an account on any server; 0 if none is known. */
-export async function findLatestIssue(audience: Audience, key: string): Promise<number> {
+/**
+ * The versions of an account on all servers, the newest first. They differ if a server has missed a
+ * push. The list is empty if no server stores the account, or the user may not read it.
+ */
+export async function listVersions(audience: Audience, key: string): Promise<ResolvedAccount[]> {
   const asking = requestFromServers(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', 'some')
   const responses = await asking.catch((error) => {
     if (!isDenied(error)) throw error
   })
-  const readTime = (jwt: string) => Number(readJwt(jwt, `account ${key}`).claims.iat ?? 0)
-  return maxOfList((responses ?? []).filter(Boolean).map(readTime), 0)
+  return [...new Set(responses?.filter(Boolean))]
+    .map((jwt) => readJwt<AccountClaims>(jwt, `account ${key}`))
+    .sort((a, b) => getIssueTime(b) - getIssueTime(a))
 }
+
+/** The time (s) of the newest version of an account on any server; 0 if none is known. */
+export const findLatestIssue = async (audience: Audience, key: string): Promise<number> =>
+  getIssueTime((await listVersions(audience, key))[0])
 
 /** Finds an account on the servers by name or public key. */
 export async function query(audience: Audience, wanted: string): Promise<ResolvedAccount> {

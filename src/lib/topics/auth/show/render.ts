@@ -13,6 +13,7 @@ import {
   findUserRole,
   ignoreBroken,
   isRevoked,
+  isScoped,
   listAccounts,
   listUsers,
   type Operator,
@@ -215,9 +216,13 @@ export function storedAccount(account: Account, options: Options = {}) {
   }
 }
 
-/** The JWT of a bearer user is a secret too. */
-export const storedUser = ({name, claims, jwt}: User, options: Options = {}) => ({
+/** The JWT of a bearer user is a login. A role can make its users bearers at any time. */
+export const storedUser = ({name, claims, jwt, account}: User, options: Options = {}) => ({
   name,
   key: storedKey(claims.sub, options),
-  token: claims.nats.bearer_token && !options.secrets ? MASK : jwt,
+  token:
+    (claims.nats.bearer_token || isScoped(claims) || findUserRole({claims, account})) &&
+    !options.secrets
+      ? MASK
+      : jwt,
 })
