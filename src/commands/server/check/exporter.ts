@@ -1,4 +1,5 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
+import {followsGoClient} from '#core/base/compat.ts'
 import {type ErrorDescription, ExitCode, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, tcpPortFlag, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
@@ -17,7 +18,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     'the certificate are read again. See `nats help checks` for the format of the file and the configuration of Prometheus.'
   static override examples = examples(
     '--config checks.yaml',
-    '--config checks.yaml --host 127.0.0.1 --port 9100 --timeout 2s',
+    '--config checks.yaml --host 0.0.0.0 --port 9100 --timeout 2s',
   )
   static override commonFlags = ['config', 'port', 'host']
   static override flags = withDefaultsInHelp(
@@ -28,14 +29,14 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
         summary: 'YAML file with the checks',
       }),
       port: tcpPortFlag({summary: 'Port to listen on, 0 for a free one'}),
-      host: textFlag('HOST', 'Address to listen on'),
+      host: textFlag('HOST', 'Address to listen on, 0.0.0.0 for all'),
       'https-key': textFlag('FILE', 'Private key for HTTPS (PEM)'),
       'https-certificate': textFlag('FILE', 'Certificate for HTTPS (PEM)'),
       format: {...format, summary: 'Format of the page at /'},
       namespace,
       outfile: {...outfile, summary: 'Write the URL of the metrics to a file instead of stdout'},
     },
-    {port: '8080', host: 'all addresses'},
+    {port: '8080', host: '127.0.0.1'},
   )
   static override goClient: GoCompatibility = {isCheck: true}
 
@@ -51,7 +52,6 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     const {flags} = await this.parse(ServerCheckExporter)
     const {
       port = 8080,
-      host,
       format = 'text',
       namespace,
       outfile,
@@ -67,7 +67,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
 
     const exporter = await startExporter({
       port,
-      host,
+      host: flags.host || (followsGoClient() ? undefined : '127.0.0.1'),
       format,
       namespace,
       tls: key === undefined || cert === undefined ? undefined : {key, cert},

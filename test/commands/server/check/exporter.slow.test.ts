@@ -20,12 +20,12 @@ await storeNumbers('orders.new', 3)
 const ORDERS = {name: 'orders', kind: 'stream', properties: {stream: 'ORDERS'}}
 
 /** Starts an exporter with these checks. */
-async function startExporter(checks: object[], {url = server.url, flags = ''} = {}) {
+async function startExporter(checks: object[], {url = server.url, flags = '', env = {}} = {}) {
   const file = join(temporaryFolder(), 'checks.yaml')
   const configure = (list: object[]) => writeFileSync(file, JSON.stringify({checks: list}))
   configure(checks)
-  const words = `server check exporter --config ${file} --host 127.0.0.1 --port 0 --timeout 2s ${flags}`
-  const running = nats.start(words, {env: {NATS_URL: url}, timeout: 120_000, alone: true})
+  const words = `server check exporter --config ${file} --port 0 --timeout 2s ${flags}`
+  const running = nats.start(words, {env: {NATS_URL: url, ...env}, timeout: 120_000, alone: true})
   await running.waitFor('stdout', /\n/)
 
   const address = running.stdout().trim()
@@ -39,6 +39,15 @@ const sampleOf = (metrics: string, name: string) => {
   expect(series.length).toBeLessThanOrEqual(1)
   return series[0] && Number(series[0].split(' ').at(-1))
 }
+
+test.each([
+  ['', {}, /^127\.0\.0\.1$/],
+  ['--host 0.0.0.0', {}, /^0\.0\.0\.0$/],
+  ['', {NATS_COMPAT: 'go'}, /^(\[::\]|0\.0\.0\.0)$/],
+])('prints the address on which it listens: %s %o', async (flags, env, host) => {
+  const {address} = await startExporter([ORDERS], {flags, env})
+  expect(new URL(address).hostname).toMatch(host)
+})
 
 test('Prometheus scrapes the exporter, and sees a server stop and restart', async ({skip}) => {
   const prometheus = findProgram('prometheus')

@@ -172,9 +172,10 @@ export async function startExporter(options: ExporterOptions) {
   server.listen({port, host})
   await once(server, 'listening')
 
-  const name = host?.includes(':') ? `[${host}]` : (host ?? 'localhost')
+  const bound = server.address() as AddressInfo
+  const name = host || bound.address
   return {
-    url: `${tls ? 'https' : 'http'}://${name}:${(server.address() as AddressInfo).port}/metrics`,
+    url: `${tls ? 'https' : 'http'}://${name.includes(':') ? `[${name}]` : name}:${bound.port}/metrics`,
 
     async reload() {
       try {
