@@ -43,12 +43,21 @@ find_system() {
 }
 
 # download URL FILE
+# It refuses a redirect from https:// to http://, after which anybody on the network could send the program.
 download() {
+  case $1 in
+    [Hh][Tt][Tt][Pp][Ss]:*) redirects='=https' ;;
+    *) redirects='=http,https' ;;
+  esac
   if command -v curl >/dev/null; then
-    curl --fail --silent --show-error --location --retry 3 \
+    curl --fail --silent --show-error --location --proto-redir "$redirects" --retry 3 \
       --connect-timeout 30 --speed-time 60 --output "$2" "$1"
   elif command -v wget >/dev/null; then
-    wget -q -T 60 -O "$2" "$1"
+    # wget has no such option, but -S prints the headers of each response.
+    headers=$(wget -q -S -T 60 -O "$2" "$1" 2>&1) &&
+      if [ "$redirects" = '=https' ] && echo "$headers" | grep -Eiq '^ *location: *(http|ftp):'; then
+        fail "cannot download $1: it redirects from https:// to http://"
+      fi
   else
     fail 'curl or wget is needed'
   fi || fail "cannot download $1"

@@ -17,12 +17,14 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
+const PLAIN = 'http://127.0.0.1:1'
 const authority = await certificateAuthority()
 const {cert, key} = await authority.issue('mirror', {hosts: ['localhost', 'mirror.test']})
 // Like GitHub, it redirects downloads. Its list of checksums has no release.
 const port = await listen(
   createServer({cert: readFileSync(cert), key: readFileSync(key)}, ({url}, response) => {
     if (url === '/stored') response.end('')
+    else if (url!.startsWith('/plain/')) response.writeHead(302, {location: PLAIN}).end()
     else if (url === '/latest') response.writeHead(302, {location: '/tag/v0.0.1'}).end()
     else response.writeHead(302, {location: '/stored'}).end()
   }),
@@ -56,6 +58,21 @@ test('server install trusts the authorities that a connection trusts', async () 
   expect(await install(LOCAL, {SSL_CERT_FILE: authority.ca})).toMatchObject(REACHED)
   expect(await install(LOCAL, {SSL_CERT_DIR: dirname(authority.ca)})).toMatchObject(REACHED)
   expect(await install(LOCAL, {}, TRUST)).toMatchObject(REACHED)
+})
+
+test('server install follows no redirect from https:// to http://', async () => {
+  expect(await install(`${LOCAL}/plain`, {}, TRUST)).toMatchObject({
+    code: 5,
+    stderr: expect.stringContaining('it redirects from https:// to http://127.0.0.1:1'),
+  })
+})
+
+test('a missing SSL_CERT_FILE is an error', async () => {
+  const env = {SSL_CERT_FILE: `${temporaryFolder()}/missing`, NODE_EXTRA_CA_CERTS: authority.ca}
+  expect(await install(LOCAL, env)).toMatchObject({
+    code: 5,
+    stderr: expect.stringContaining('cannot read the authorities in'),
+  })
 })
 
 test('server install uses HTTPS_PROXY, unless NO_PROXY names the host', async () => {

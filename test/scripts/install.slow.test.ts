@@ -10,7 +10,8 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
-import {createServer} from 'node:http'
+import {createServer, type RequestListener, type Server} from 'node:http'
+import {createServer as createSecureServer} from 'node:https'
 import type {AddressInfo} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
@@ -22,6 +23,7 @@ import {ROOT} from '#support/program/build.ts'
 import {nats, startProgram} from '#support/run/cli.ts'
 import {installedServer} from '#support/servers/versions.ts'
 import {needProgram} from '#support/tools/needs.ts'
+import {findProgram} from '#support/tools/programs.ts'
 
 const PROGRAM = `#!/bin/sh\nexec '${process.execPath}' '${join(ROOT, 'bin', 'nats.js')}' "$@"\n`
 const SYSTEM = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`
@@ -56,9 +58,13 @@ async function serveReleases({damaged = false, program = PROGRAM} = {}): Promise
     if (file) response.end(file)
     else response.writeHead(404).end()
   })
+  return `http://127.0.0.1:${await listen(server)}`
+}
+
+async function listen(server: Server): Promise<number> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   atEnd(() => server.close())
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  return (server.address() as AddressInfo).port
 }
 
 /** Runs the script in an empty HOME, with `~/.local/bin` in PATH. */
@@ -80,6 +86,36 @@ test('install.sh installs the newest release in a folder of PATH, and says how t
   })
   expect(execFileSync(path, ['--version'], {encoding: 'utf8'})).toMatch(/^v\d/)
 })
+
+test.each(['curl', 'wget'])(
+  'with %s, it follows a redirect unless that drops TLS',
+  async (tool) => {
+    needProgram(tool)
+    const releases = await serveReleases()
+    const authority = await certificateAuthority()
+    const {cert, key} = await authority.issue('mirror')
+    const redirect: RequestListener = ({url}, response) =>
+      response.writeHead(302, {location: releases + url}).end()
+    const secure = createSecureServer({cert: readFileSync(cert), key: readFileSync(key)}, redirect)
+
+    const tools = temporaryFolder()
+    const others =
+      'sh sed grep uname mktemp rm mv mkdir tar gzip cut head cat dirname sha256sum shasum'
+    for (const name of [tool, ...others.split(' ')]) {
+      const program = findProgram(name)
+      if (program) symlinkSync(program, join(tools, name))
+    }
+    const WGETRC = join(tools, 'wgetrc')
+    writeFileSync(WGETRC, `ca_certificate = ${authority.ca}\n`)
+    const env = {PATH: tools, WGETRC, CURL_CA_BUNDLE: authority.ca}
+
+    const refused = await install(`https://localhost:${await listen(secure)}`, env)
+    expect(refused).toMatchObject({code: 1, stderr: expect.stringMatching(/"http"|to http:/)})
+    expect(existsSync(refused.path)).toBe(false)
+    const plain = await install(`http://127.0.0.1:${await listen(createServer(redirect))}`, env)
+    expect(plain).toMatchObject({code: 0, stderr: ''})
+  },
+)
 
 test('install.sh keeps every other program that has its name, and replaces only its own', async () => {
   const {run, folder, path} = await install(await serveReleases())

@@ -13,7 +13,7 @@ const MAX_REDIRECTS = 10
 /** `proxy` is the value of --http-proxy. */
 export type DownloadOptions = {tls: OpenTls; proxy?: string; signal: AbortSignal}
 
-/** Like `sendHttpRequest`, and follows redirects. */
+/** Like `sendHttpRequest`, and follows redirects, but none from https:// to http://. */
 export async function followUrl(first: string, options: DownloadOptions): Promise<IncomingMessage> {
   let url = first
   for (let count = 0; count <= MAX_REDIRECTS; count++) {
@@ -22,7 +22,11 @@ export async function followUrl(first: string, options: DownloadOptions): Promis
     if (statusCode < 300 || statusCode >= 400 || !headers.location) return response
 
     response.destroy()
-    url = new URL(headers.location, url).href
+    const next = new URL(headers.location, url)
+    if (new URL(url).protocol === 'https:' && next.protocol !== 'https:') {
+      throw new Error(`it redirects from https:// to ${next.protocol}//${next.host}`)
+    }
+    url = next.href
   }
   throw new Error(`more than ${MAX_REDIRECTS} redirects`)
 }

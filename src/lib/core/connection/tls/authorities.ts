@@ -27,11 +27,8 @@ export class Authorities {
 
   constructor(store = findCertificateStore(), readStore = readCertificateStore) {
     const {SSL_CERT_FILE, SSL_CERT_DIR} = process.env
-    // Either variable replaces the folders. Only an existing file replaces a store or keychain.
-    const isReplaced =
-      store === 'folders'
-        ? SSL_CERT_FILE || SSL_CERT_DIR
-        : SSL_CERT_FILE && existsSync(SSL_CERT_FILE)
+    // Either variable replaces the folders. Only the file replaces a store or keychain.
+    const isReplaced = SSL_CERT_FILE || (store === 'folders' && SSL_CERT_DIR)
     this.store = isReplaced ? undefined : store
     this.readStore = readStore
   }
@@ -72,8 +69,8 @@ export class Authorities {
 
 /**
  * Reads SSL_CERT_FILE or the authorities of the system, the folders of SSL_CERT_DIR, and
- * NODE_EXTRA_CA_CERTS. An SSL_CERT_FILE that does not exist adds nothing. Without any authorities,
- * the result is empty, so that those of the runtime apply.
+ * NODE_EXTRA_CA_CERTS. Without any authorities, the result is empty, so that those of the runtime
+ * apply.
  */
 function readSystemAuthorities({
   fromStore = [],
@@ -81,7 +78,7 @@ function readSystemAuthorities({
 }: SystemCertificates): TrustOptions {
   const {SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS} = process.env
   const systemPath = SSL_CERT_FILE || authorityFiles().find((path) => existsSync(path))
-  const authorities = systemPath && existsSync(systemPath) ? [readSystemFile(systemPath)] : []
+  const authorities = systemPath ? [readSystemFile(systemPath)] : []
   // Like the runtimes, go on without a file that cannot be read.
   const extra = NODE_EXTRA_CA_CERTS && readText(NODE_EXTRA_CA_CERTS)
   if (extra) authorities.push(extra)
