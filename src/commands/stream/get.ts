@@ -71,7 +71,9 @@ export default class StreamGet extends NatsCommand {
     }
 
     const message = toMessage(stored)
-    if (command !== undefined) message.data = await new Translation(command).bodyOf(message)
+    if (command !== undefined) {
+      message.data = await new Translation(command, this.reporter).bodyOf(message)
+    }
     decoder?.decodeInPlace(message)
 
     this.log(flags.raw ? message.data : renderItem(stream, stored, message))

@@ -73,6 +73,8 @@ export default class StreamView extends NatsCommand<StoredRecord> {
       flags.translate === undefined ? flags : {...flags, decode: 'none'},
       'stored',
     )
+    const translation =
+      flags.translate === undefined ? undefined : new Translation(flags.translate, this.reporter)
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, {all: flags.all})
     const writer = new MessageWriter(stream, printing)
@@ -88,7 +90,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
         : await findUnfinished(api, stream, flags.consumer, this.reporter)
     for (;;) {
       const {page, isFull} = await this.readPage(api, stream, {subject, from}, size)
-      await writePage(writer, page, flags.translate)
+      await writePage(writer, page, translation)
       const last = page.at(-1)
       if (!last || !isFull) break
       // `--raw` is only named in the error without a terminal, which `isPaged` rules out.
@@ -127,10 +129,10 @@ export default class StreamView extends NatsCommand<StoredRecord> {
   }
 }
 
-async function writePage(writer: MessageWriter, page: StreamMessage[], translate?: string) {
+async function writePage(writer: MessageWriter, page: StreamMessage[], translation?: Translation) {
   for (const stored of page) {
     const {message} = stored
-    if (translate !== undefined) message.data = await new Translation(translate).bodyOf(message)
+    if (translation) message.data = await translation.bodyOf(message)
     writer.write(stored)
   }
   // This only waits until the page is written. The output stays open for the next one.

@@ -5,7 +5,9 @@ import {CliError, UsageError} from '#core/base/errors.ts'
 import type {Variables} from '#core/connection/variables.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {waitForOwnSignal} from '#core/os/signals.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {Message} from './headers.ts'
+import {checkShellScript, findInjectedOption} from './sender-text.ts'
 
 /**
  * Matches the next piece of a command line: text in single or double quotes, an escaped character,
@@ -153,6 +155,21 @@ export function toVariables({subject, data}: Message): Variables {
   }
 }
 
+/**
+ * Like `runProgram`, for arguments in which templates were filled in. It fails without running the
+ * program if one has become an option.
+ */
+export function runFilled(
+  [program, ...written]: string[],
+  filled: string[],
+  input: Uint8Array,
+  options: {env: Variables; signal?: AbortSignal},
+): Promise<ProgramResult> {
+  const failure = findInjectedOption(written, filled)
+  if (!failure) return runProgram([program!, ...filled], input, options)
+  return Promise.resolve({stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), failure})
+}
+
 const SUBJECT_ACTION = /\{\{\s*Subject\s*\}\}/g
 
 /**
@@ -161,17 +178,20 @@ const SUBJECT_ACTION = /\{\{\s*Subject\s*\}\}/g
  */
 export class Translation {
   readonly program: string
-  private readonly args: string[]
+  private readonly argv: string[]
 
-  constructor(command: string) {
-    const [program, ...args] = splitCommand(command, '--translate')
-    this.program = program
-    this.args = args
+  /** @throws UsageError */
+  constructor(command: string, reporter: Reporter) {
+    const argv = splitCommand(command, '--translate')
+    checkShellScript(argv, {flag: '--translate', senderText: SUBJECT_ACTION}, reporter)
+    this.program = argv[0]
+    this.argv = argv
   }
 
   run({subject, data}: Message, signal?: AbortSignal): Promise<ProgramResult> {
-    const args = this.args.map((arg) => arg.replace(SUBJECT_ACTION, () => subject))
-    return runProgram([this.program, ...args], data, {signal})
+    const args = this.argv.slice(1).map((arg) => arg.replace(SUBJECT_ACTION, () => subject))
+    const env = {NATS_REQUEST_SUBJECT: ifValidAsVariable(subject)}
+    return runFilled(this.argv, args, data, {env, signal})
   }
 
   /**

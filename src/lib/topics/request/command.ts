@@ -157,7 +157,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     const exactBodies = {raw: true}
     if (flags.translate !== undefined) {
       const {format} = await this.codecs.printing({format: flags.format, ...exactBodies}, 'message')
-      return {format, translation: new Translation(flags.translate)}
+      return {format, translation: new Translation(flags.translate, this.reporter)}
     }
 
     const schema = await chooseReplySchemas(flags)

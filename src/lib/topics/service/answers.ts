@@ -2,7 +2,8 @@ import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '#core/message/encoding.ts'
 import {type HeaderList, type Message, parseHeaders} from '#core/message/headers.ts'
-import {runProgram, splitCommand, toVariables} from '#core/message/program.ts'
+import {runFilled, splitCommand, toVariables} from '#core/message/program.ts'
+import {checkShellScript} from '#core/message/sender-text.ts'
 import {
   compileBodyTemplate,
   compileHeaders,
@@ -58,7 +59,7 @@ function compileBody(
   }
 
   const headerTemplates = compileHeaders(parseHeaders(header), {templates: true, inReply: true})
-  if (command !== undefined) return compileCommand(command, headerTemplates)
+  if (command !== undefined) return compileCommand(command, headerTemplates, reporter)
   if (body === undefined) {
     return (request, count) => ({
       data: request.data,
@@ -108,6 +109,9 @@ function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answ
   }
 }
 
+/** An action with a token of the subject, or with the body. */
+const SENDER_TEXT = /\{\{(?:(?:-\s)?\s*\d|(?:(?!\}\}).)*\bRequest\b).*?\}\}/s
+
 /**
  * The command line is split before templates are filled in, so that a message can neither add
  * arguments nor select the program.
@@ -115,8 +119,10 @@ function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answ
 function compileCommand(
   command: string,
   headerTemplates: ReturnType<typeof compileHeaders>,
+  reporter: Reporter,
 ): Answerer {
-  const [program, ...words] = splitCommand(command, '--command') as [string, ...string[]]
+  const argv = splitCommand(command, '--command')
+  const [program, ...words] = argv
   if (program.includes('{{')) {
     throw new UsageError(
       '--command: templates are allowed in arguments, but not in the program name',
@@ -124,10 +130,11 @@ function compileCommand(
   }
 
   const args = words.map((word) => compileTemplate(word, '--command', {inReply: true}))
+  checkShellScript(argv, {flag: '--command', senderText: SENDER_TEXT}, reporter)
   return async (request, count, signal) => {
     const values = {count, request}
-    const argv = [program, ...args.map((arg) => arg.render(values))]
-    const {stdout, failure} = await runProgram(argv, request.data, {
+    const filled = args.map((arg) => arg.render(values))
+    const {stdout, failure} = await runFilled(argv, filled, request.data, {
       env: toVariables(request),
       signal,
     })

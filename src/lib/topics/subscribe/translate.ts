@@ -39,7 +39,7 @@ export class TranslatingSink implements MessageSink {
   readonly failed = this.failure.failed
 
   constructor(command: string, writer: Writer, reporter: Reporter, interrupt: AbortSignal) {
-    this.translation = new Translation(command)
+    this.translation = new Translation(command, reporter)
     this.writer = writer
     this.reporter = reporter
     this.interrupt = interrupt
