@@ -1,4 +1,5 @@
 import {
+  chmodSync,
   copyFileSync,
   type Dirent,
   existsSync,
@@ -8,7 +9,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import {join} from 'node:path'
+import {dirname, join} from 'node:path'
 import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject, toJson} from '#core/base/json.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
@@ -203,6 +204,28 @@ function checkFolder(path: string): void {
   if (!found.isDirectory()) throw new NotFoundError(`${path} is not a folder`)
 }
 
+const SETGID = 0o2000
+
+/**
+ * The mode of new files of a backup. Kubernetes sets the setgid bit of a volume for `fsGroup`, by
+ * which a sidecar reads them.
+ */
+export const chooseFileMode = (folder: string): number =>
+  (statIfExists(folder)?.mode ?? 0) & SETGID ? 0o640 : 0o600
+
+/** Creates an empty file with the mode of the first of `replaced` that exists. */
+function createDraft(path: string, replaced: string[]): void {
+  const folder = dirname(path)
+  const old = replaced.map((name) => statIfExists(join(folder, name))).find(Boolean)
+  writeFileSync(path, '', {mode: old ? 0o600 : chooseFileMode(folder)})
+  try {
+    // Unlike the mode of a new file, this ignores the umask. The owner must be able to write.
+    if (old) chmodSync(path, (old.mode & 0o777) | 0o200)
+  } catch {
+    // Not all file systems allow it.
+  }
+}
+
 /**
  * A backup in progress. It replaces an existing backup only when it is complete. Several can be
  * written to one folder at the same time, each to its own file; the last one to complete is kept.
@@ -227,6 +250,7 @@ export class PendingBackup {
     this.createdFolder = makeFolder(folder, 0o700)
     removeAbandoned(join(folder, ARCHIVE))
     this.partialPath = partialPath(join(folder, ARCHIVE))
+    createDraft(this.partialPath, [ARCHIVE, NEW_ARCHIVE])
 
     // The server may check a stream for hours before it sends anything.
     this.timer = setInterval(() => touch(this.partialPath), TOUCH_MS).unref()
@@ -247,6 +271,7 @@ export class PendingBackup {
     const {folder, partialPath} = this
     const draft = `${partialPath}.json`
     try {
+      createDraft(draft, [DESCRIPTION])
       writeFileSync(draft, `${toJson(description, 2)}\n`)
       await withLock(join(folder, LOCK), () => {
         const old = readOwnBackup(folder, description.config.name)
@@ -272,7 +297,7 @@ export class PendingBackup {
   keepApart(description: BackupDescription): string {
     const folder = this.makeSubfolder(INCOMPLETE)
     renameFile(this.partialPath, join(folder, ARCHIVE))
-    writeFileSync(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`)
+    writeFileSync(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`, {mode: 0o600})
     return folder
   }
 

@@ -8,6 +8,7 @@ import {isPartial, partialPath, removeAbandoned} from '#core/os/partial-file.ts'
 import {renameFile} from '#core/os/platform.ts'
 import {
   type BackupDescription,
+  chooseFileMode,
   DESCRIPTION,
   listEntries,
   NEW_ARCHIVE,
@@ -51,7 +52,7 @@ export class PendingFolder {
     makeFolder(dirname(place), 0o700)
     removeAbandoned(place)
     this.partialArchive = partialPath(place)
-    this.file = openSync(this.partialArchive, 'wx', 0o600)
+    this.file = openSync(this.partialArchive, 'wx', chooseFileMode(dirname(place)))
 
     this.timer = setInterval(() => this.touch(), TOUCH_MS).unref()
     // A signal can end the program without running `finally`.
@@ -91,7 +92,7 @@ export class PendingFolder {
     const archive = join(folder, NEW_ARCHIVE)
     renameFile(this.partialArchive, archive)
     try {
-      replaceFile(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`)
+      replaceFile(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`, chooseFileMode(folder))
     } catch (error) {
       rmSync(archive, {force: true})
       throw error
