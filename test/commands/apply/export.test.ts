@@ -39,6 +39,13 @@ test('export asks before it replaces a file that was written by hand', async () 
   expect(read('nats.yaml')).toBe(text)
 })
 
+test('the key << stays text', async () => {
+  const {run, createStream} = await workspace()
+  await createStream('ORDERS', {metadata: {'<<': 'x'}})
+  expect((await run('export --output nats.yaml')).code).toBe(0)
+  expect((await run('diff -f nats.yaml')).code).toBe(0)
+})
+
 test('export includes everything that other clients can create, but no consumers that servers create', async () => {
   const {run, api, createStream} = await workspace()
   const longest = 'L'.repeat(252)

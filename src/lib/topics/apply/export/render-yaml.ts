@@ -20,7 +20,11 @@ export function renderYaml(
 ): string {
   const document = new Document(content, {version})
   visit(document, {
-    Scalar: replaceTexts(change),
+    Scalar(key, node) {
+      replaceTexts(change)(key, node)
+      // Without quotes, this merges another mapping.
+      if (node.value === '<<') node.type = 'QUOTE_DOUBLE'
+    },
     Seq(_, node) {
       const texts = node.items.map((item) => (isScalar(item) ? String(item.value) : undefined))
       if (texts.every((text) => text !== undefined) && texts.join(', ').length <= MAX_INLINE) {
