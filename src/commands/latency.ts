@@ -49,10 +49,9 @@ export default class Latency extends BenchCommand {
     }
 
     const settings = await this.settings()
-    this.receivingSettings = {
-      ...settings,
-      server: resolveServers({value: url, source: {from: 'flag', name: '--server-b'}}),
-    }
+    this.receivingSettings = await this.connections.settingsForServers(
+      resolveServers({value: url, source: {from: 'flag', name: '--server-b'}}),
+    )
     // `resolveServers` falls back to the default server if the text names none, such as `,`.
     if (this.receivingSettings.server.source.from === 'default') {
       throw new UsageError('--server-b must name a server')

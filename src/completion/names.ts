@@ -1,5 +1,5 @@
-import {maskServerUrls} from '#core/base/secrets.ts'
 import {listContexts} from '#core/connection/context-store/store.ts'
+import {shownServers} from '#core/connection/settings/shown-urls.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
 import {listPlugins} from '#topics/plugins/find.ts'
 import type {NameQuery} from './kinds.ts'
@@ -10,7 +10,7 @@ const local = {
   context: () =>
     listContexts().contexts.map(({name, context}) => ({
       value: name,
-      about: context.description || maskServerUrls(context.url),
+      about: context.description || shownServers(context.url),
     })),
   server: servers,
   plugin: () => {

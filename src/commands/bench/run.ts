@@ -8,6 +8,7 @@ import {loadPlan, selectStages} from '#topics/bench/commands/plan-file/read.ts'
 import {renderPlanFile, renderPlanResults} from '#topics/bench/commands/plan-file/render.ts'
 import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
 import {agentFlags} from '#topics/bench/plan/flags.ts'
+import {maskHeaders} from '#topics/bench/plan/plan.ts'
 import {groupResults, labelForReport} from '#topics/bench/report/compare/compare.ts'
 import {listLeaderWarnings} from '#topics/bench/report/compare/leader.ts'
 import {prepareReports} from '#topics/bench/report/files.ts'
@@ -64,7 +65,7 @@ export default class BenchRun extends BenchCommand {
         name: planFile.name,
         stages: stages.map(({name, jobs}) => ({
           name,
-          jobs: jobs.map((job) => ({name: job.name, plan: job.plan})),
+          jobs: jobs.map((job) => ({name: job.name, plan: maskHeaders(job.plan)})),
         })),
         /** Number of messages that would be deleted. */
         messages: deletions?.messages,

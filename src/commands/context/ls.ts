@@ -1,7 +1,7 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
-import {maskServerUrls} from '#core/base/secrets.ts'
 import {READ_ONLY} from '#core/connection/context-store/context.ts'
 import {listContexts, selectedContextName} from '#core/connection/context-store/store.ts'
+import {shownServers} from '#core/connection/settings/shown-urls.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {sanitize} from '#core/output/sanitize.ts'
@@ -55,7 +55,7 @@ export default class ContextLs extends ContextBaseCommand {
     } else {
       const rows = described.map(([name, description, context]) => {
         const marks = `${name === selected ? '*' : ''}${context.read_only ? READ_ONLY : ''}`
-        return [name + marks, description, maskServerUrls(context.url)]
+        return [name + marks, description, shownServers(context.url)]
       })
       this.log(
         renderTable('Known Contexts', ['Name', 'Description', 'Servers'], rows, {

@@ -46,6 +46,17 @@ const checkNamesFlag = Flags.custom<DoctorCheckName>({
   multipleNonGreedy: true,
 })
 
+/** What decides, beside the URL, which servers and which JetStream a command reaches. */
+const ROUTE_SETTINGS = [
+  'socks-proxy',
+  'http-proxy',
+  'tlsca',
+  'tlsname',
+  'tlsfirst',
+  'js-domain',
+  'js-api-prefix',
+] as const
+
 export default class ServerDoctor extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Diagnose problems on all servers'
@@ -144,7 +155,7 @@ export default class ServerDoctor extends NatsCommand {
 
   /**
    * Finds the other context of a pair NAME and NAME-sys: `system` if the command runs with NAME, or
-   * `account` if it runs with NAME-sys. Otherwise, returns the URLs for suggested commands.
+   * `account` if it runs with NAME-sys. Otherwise, returns the flags for suggested commands.
    */
   private async findOtherContexts(): Promise<OtherContexts> {
     const settings = await this.settings()
@@ -154,7 +165,10 @@ export default class ServerDoctor extends NatsCommand {
 
     const account = findAccountContext(settings)
     if (account !== undefined) return {account}
-    return {server: settings.server.value.map(formatUrl).join()}
+    const route = ROUTE_SETTINGS.map((name) => [name, settings[name]?.value || undefined])
+    return {
+      route: {...Object.fromEntries(route), server: settings.server.value.map(formatUrl).join()},
+    }
   }
 
   private async connectServers(context: string): Promise<LiveServers> {

@@ -8,6 +8,7 @@ import {
 } from '#core/base/errors.ts'
 import {quoteForShell} from '#core/base/text.ts'
 import type {Connections} from '#core/connection/connections.ts'
+import {connects} from '#core/connection/same-connection.ts'
 import type {Syntax} from '#core/flags/syntax.ts'
 import type {Token} from '#core/flags/tokens.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -44,6 +45,8 @@ export async function explainFailure(error: unknown, run: FailedRun): Promise<Er
   const shouldAddFlags =
     !(error instanceof ConnectionError) || described.hint?.includes('nats context explain')
   if (connections && described.hint && shouldAddFlags) {
+    // The command may have failed before it connected.
+    if (connects(run.command.id)) await connections.loadConnectionFlags()
     described.hint = connections.addConnectionFlags(described.hint, 'nats: hint: '.length)
   }
   if (lostWildcardAdvice && !(error instanceof InvalidLiteralSubject)) {

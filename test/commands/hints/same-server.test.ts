@@ -1,9 +1,15 @@
 // A command in a hint must not act on the selected context instead of the server that has failed.
-import {writeFileSync} from 'node:fs'
+import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {addConnectionFlags, selectConnectionFlags} from '#core/connection/same-connection.ts'
+import {shellLine} from '#core/base/text.ts'
+import {
+  addConnectionFlags,
+  connects,
+  selectConnectionFlags,
+} from '#core/connection/same-connection.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
 import {nats} from '#support/run/cli.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
 import {startServer} from '#support/servers/server.ts'
@@ -69,6 +75,49 @@ describe.each([
     expect(/to reach the same server, add (.*)/.exec(stderr)?.[1]).toBe(shown)
   })
 })
+
+test.each([
+  [{NATS_URL: url, NATS_TIMEOUT: '9s'}, `--server ${url}`],
+  [{NATS_USER: 'u', NATS_PASSWORD: 'secret'}, '--user u --password env://NATS_PASSWORD'],
+  [{NATS_USER: 'secret'}, '--token env://NATS_USER'],
+  [{NATS_TOKEN: 'env://OTHER', OTHER: 'secret'}, '--token env://OTHER'],
+  [{NATS_URL: login}, undefined],
+  [{NATS_TIMEOUT: '9s'}, undefined],
+])('before connecting, the variables %j become %s', async (env, shown) => {
+  writeFileSync(join(home, 'list.yaml'), 'streams: [{name: A}]')
+  const {stderr} = await nats('stream add --config list.yaml', {...options, env})
+  expect(stderr).toContain('nats apply -f')
+  expect(/to reach the same server, add (.*)/.exec(stderr)?.[1]).toBe(shown)
+})
+
+test('every command is known to connect or not', () => {
+  const local =
+    /^(audit:(analyze|checks)|auth:(?!account:(push|query|rm)|callout)|backup:(edit|info|lookup|validate)|bench:compare|cheat|completion|context:(?!explain)|errors|jwt|plugins|schema:(?!request)|server:(exec|generate|install|mappings|passwd|run))/
+  const {commands} = JSON.parse(readFileSync(join(ROOT, 'oclif.manifest.json'), 'utf8'))
+  expect(Object.keys(commands).filter((id) => connects(id) === local.test(id))).toEqual([])
+})
+
+test('each command that connects gets the domain', () => {
+  const given = {'js-domain': 'hub', 'no-context': true}
+  expect(addConnectionFlags('`nats bench js pub async a`, `nats bench compare`', given, 0)).toMatch(
+    /^`nats --js-domain hub bench js pub async a`, `nats bench compare`/,
+  )
+})
+
+test('advice for a stream named --force can be pasted', async () => {
+  await nats('stream add --subjects dash --defaults --max-msgs 1 --discard new -- --force', options)
+  const {stderr} = await nats('pub dash a --jetstream --count 2', options)
+  const [advice] = /(?<=nats )stream edit .*/.exec(stderr)!
+  expect(advice).toBe('stream edit --max-msgs 2 -- --force')
+  expect((await nats(advice.replace('edit', 'edit --force'), options)).code).toBe(0)
+})
+
+test.each([
+  [shellLine`nats kv get ${'B'} ${'-k'}`, 'nats kv get B -- -k'],
+  [shellLine`nats kv purge ${'-B'} ${'a -b'} --ttl ${'-1'}`, "nats kv purge --ttl -1 -- -B 'a -b'"],
+  [shellLine`nats stream purge OBJ_${'-B'} --seq ${-1}`, 'nats stream purge OBJ_-B --seq -1'],
+  [shellLine`nats ${['--context', 'a']} stream ls`, 'nats --context a stream ls'],
+])('%s has its names with a dash after --', (line, expected) => expect(line).toBe(expected))
 
 test('--no-context ignores the variable', async () => {
   const line = `kv put PLAIN key value --ttl 1h --no-context --server ${login}`
@@ -148,6 +197,12 @@ describe('the login of advice', async () => {
     expect(commands).not.toBeNull()
     for (const command of commands!) expect(command.slice(-advised.length)).toBe(advised)
     expect(commands!.join()).not.toMatch(/admin|sys/)
+  })
+
+  test('of server doctor keeps what else the context has', async () => {
+    await run(`context add edge --server ${url} --user sys --password secret --js-domain hub`)
+    const {stdout} = await run('server doctor --check full --json --context edge')
+    expect(stdout).toMatch(`--server ${url} --js-domain hub"`)
   })
 
   test('is left out if the hint asks for another one', async () => {

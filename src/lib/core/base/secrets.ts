@@ -47,8 +47,11 @@ export const hasSecret = (line: string): boolean =>
 /** Masks secrets by their form: nkey seeds, JWTs, credentials, and logins and queries in URLs. */
 export function maskSecrets(text: string): string {
   const masked = SECRETS.reduce((rest, [secret, shown]) => rest.replace(secret, shown), text)
-  return masked.includes('://') ? masked.replace(/[^\s,]+/g, maskUrlInWord) : masked
+  return masked.includes('://') ? masked.split(WORD_END).map(maskUrlInWord).join('') : masked
 }
+
+/** A comma can be part of a password. It ends a word only after a quote, or before another URL. */
+const WORD_END = /(\s+|(?<="),|,(?=[a-z\d]{1,10}:\/\/))/i
 
 /**
  * Masks the login in a URL, except for the user name before a password, and the query of a
@@ -77,24 +80,28 @@ function maskUrlInWord(word: string): string {
 }
 
 /**
- * Masks a list of servers or a proxy: `nats://user:***@host`, or `nats://***@host` for a token.
- * Unlike `maskSecrets`, it needs no scheme. An invalid port is masked too, because it may be part
- * of a password.
+ * Masks what should be a URL or a list of servers, but cannot be parsed: everything from its scheme
+ * to its last `@`. After that, an invalid port is masked, because it may be a password.
  */
-export function maskServerUrls(urls: string): string {
-  const masked = urls.split(',').map((url) => {
-    if (url.includes('@')) {
-      // Keeps the scheme ($1) and `user:` ($2), if any, and masks the rest up to the last `@`.
-      return url.replace(/^(\s*(?:[a-z][a-z\d+.-]*:\/\/)?)([^:@/]*:)?.*@/is, `$1$2${MASK}@`)
-    }
-    // Keeps the scheme and `host:` ($1), and masks what follows. The lookahead spares a valid port:
-    // digits up to a path, a query, a fragment or the end.
-    return url.replace(
+export function maskUnparsedUrl(text: string): string {
+  const [scheme = ''] = /^\s*[a-z][a-z\d+.-]*:\/\//i.exec(text) ?? []
+  const atSign = text.lastIndexOf('@')
+  const start = atSign < 0 ? '' : `${scheme}${MASK}@`
+  // Keeps the scheme and `host:` ($1), and masks what follows. The lookahead spares a valid port:
+  // digits up to a path, a query, a fragment or the end.
+  const maskPort = (url: string) =>
+    url.replace(
       /^((?:[a-z][a-z\d+.-]*:\/\/)?[^:@/[\]]+:)(?!\d*(?:[/?#]|\s*$))[^/?#:]+/i,
       `$1${MASK}`,
     )
-  })
-  return maskSecrets(masked.join(','))
+  return maskSecrets(
+    start +
+      text
+        .slice(atSign + 1)
+        .split(',')
+        .map(maskPort)
+        .join(),
+  )
 }
 
 /**

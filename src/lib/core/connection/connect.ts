@@ -21,10 +21,12 @@ export async function openConnection(
   options: Partial<SessionOptions> = {},
 ): Promise<NatsConnection> {
   const prepared = await prepare(settings, events.reporter)
-  return new Session(prepared, events, {
-    servers: shuffled(settings.server.value),
-    ...options,
-  }).open()
+  const servers = shuffled(settings.server.value)
+  const open = () => new Session(prepared, events, {servers, ...options}).open()
+  if (!settings.withheldLogin) return open()
+
+  const {openWithoutLogin} = await import('./login/withheld.ts')
+  return openWithoutLogin(open, settings, events.reporter)
 }
 
 /**

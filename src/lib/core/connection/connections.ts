@@ -88,7 +88,7 @@ export class Connections {
   hasMinimalRequests = false
   /**
    * Adds the connection flags of this command to a text that suggests another command.
-   * `checkAndConnect` replaces this function, so nothing is added before the command connects.
+   * It adds nothing before `loadConnectionFlags`.
    */
   addConnectionFlags = (text: string, _indent: number): string => text
 
@@ -120,12 +120,25 @@ export class Connections {
   }
 
   private async resolveOwnSettings(): Promise<Settings> {
-    const settings = await this.resolve(this.flags, process.env, () => this.context)
+    const settings = this.markChanges(
+      await this.resolve(this.flags, process.env, () => this.context),
+    )
     const isFromVariable = SERVER_AND_LOGIN.some(
       (name) => settings[name]?.source.from === 'environment',
     )
     if (this.context && isFromVariable) await this.checkVariables(settings, this.context)
     return settings
+  }
+
+  /** The settings of the command, for other servers than its own. */
+  async settingsForServers(server: Settings['server']): Promise<Settings> {
+    const {withholdLogin} = await import('./settings/settings.ts')
+    return this.markChanges(withholdLogin({...(await this.settings()), server}, this.context))
+  }
+
+  private markChanges(settings: Settings): Settings {
+    if (!settings.withheldLogin || !this.options.readOnlyRefusal) return settings
+    return {...settings, withheldLogin: {changesData: true}}
   }
 
   /** @throws UsageError if a variable and --context disagree on the server or the login */
@@ -285,13 +298,17 @@ export class Connections {
     if (readOnlyRefusal) refuseIfReadOnly(resolved, readOnlyRefusal)
     // The target is that of the command, even if this connection has other settings.
     if (this.ownSettings) this.target ??= describeTarget(await this.ownSettings)
-    const {addConnectionFlags} = await import('./same-connection.ts')
-    this.addConnectionFlags = (text, indent) => addConnectionFlags(text, this.flags, indent)
+    await this.loadConnectionFlags()
 
     // A trace is attached when a connection opens, so it needs a connection of its own.
     if (pool && !events.trace) return pool.connect(resolved, events)
     const {openConnection} = await import('./connect.ts')
     return openConnection(resolved, events)
+  }
+
+  async loadConnectionFlags(): Promise<void> {
+    const {addConnectionFlags} = await import('./same-connection.ts')
+    this.addConnectionFlags = (text, indent) => addConnectionFlags(text, this.flags, indent)
   }
 
   /**

@@ -1,4 +1,4 @@
-import {MASK, maskServerUrls} from '#core/base/secrets.ts'
+import {MASK} from '#core/base/secrets.ts'
 import {bytes, duration, goDuration} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import {formatUrl} from '#core/wire/server.ts'
@@ -13,6 +13,7 @@ import {
   type SettingSource,
   type Settings,
 } from './settings/settings.ts'
+import {shownUrl} from './settings/shown-urls.ts'
 
 /** A setting without secrets; `value` and `source` are null if it is not set. */
 export type ShownSetting = {
@@ -68,7 +69,7 @@ function shownValue(name: SettingName, settings: Settings): string | boolean | u
   const {value} = setting
   if (name === 'password' || name === 'token') return MASK
   if (MAY_BE_SECRET.has(name)) return shownLocation(value, name === 'jwt' || name === 'seed')
-  return name.endsWith('-proxy') ? maskServerUrls(value) : value
+  return name.endsWith('-proxy') ? shownUrl(value) : value
 }
 
 /** The credentials for a server: sent ones, and those not sent. */

@@ -392,7 +392,13 @@ function explainTls(attempt: FailedAttempt): Explanation | undefined {
 }
 
 /** A hint that names the setting which requires TLS. */
-function suggestOmittingTls({server, settings: {tlsca, tlscert, tlsname}}: FailedAttempt): string {
+function suggestOmittingTls({server, settings}: FailedAttempt): string {
+  const {tlsca, tlscert, tlsname} = settings
+  const hasTlsUrl = settings.server.value.some(({scheme}) => scheme === 'tls')
+  if (!tlsca && !tlscert && !tlsname && !hasTlsUrl) {
+    return 'this connection began with TLS; start the command again only if an unencrypted connection is safe'
+  }
+
   const name = tlsname && describeSource(tlsname, 'tlsname')
   const ca = tlsca && describeSource(tlsca, 'tlsca')
   const cert = tlscert && server.scheme !== 'tls' ? describeSource(tlscert, 'tlscert') : undefined

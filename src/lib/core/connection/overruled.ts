@@ -10,7 +10,7 @@ import {readExecSession} from './context-store/exec.ts'
 import {chooseLoginMethod, overridesUrl} from './login/auth.ts'
 import {filePath} from './login/location.ts'
 import {isReference} from './login/secrets.ts'
-import {parseServers} from './settings/servers.ts'
+import {parseUnusedServers} from './settings/servers.ts'
 import {type Settings, textSettings} from './settings/settings.ts'
 
 /** A variable that names other servers or another login than a context. */
@@ -23,7 +23,7 @@ export type Overruled = {
 /** What the context does not set cannot be overruled. */
 export function findOverruled(settings: Settings, context: Context): Overruled | undefined {
   const {server} = settings
-  const savedServers = parseSaved(context.url)
+  const savedServers = parseUnusedServers(context.url)
   const isSaved = (one: Server) =>
     savedServers.some(({host, port}) => port === one.port && isSameHost(host, one.host))
   if (server.source.from === 'environment' && context.url !== '' && !server.value.every(isSaved)) {
@@ -95,12 +95,3 @@ function findVariableOfOtherCertificate({tlscert}: Settings, {cert}: Context): s
 
 const isSameFile = (one: string, other: string): boolean =>
   resolve(filePath(one)) === resolve(filePath(other))
-
-/** An invalid URL is no error here, because it is not used. */
-function parseSaved(url: string): Server[] {
-  try {
-    return parseServers(url, 'context')
-  } catch {
-    return []
-  }
-}

@@ -1,14 +1,22 @@
 // Without the flags of the running command, a suggested one would act on another server or domain.
 
 import {LOGIN_FLAGS} from '#core/base/errors.ts'
-import {MASK, maskServerUrls} from '#core/base/secrets.ts'
+import {MASK} from '#core/base/secrets.ts'
 import {quoteForShell, shellLine} from '#core/base/text.ts'
-import {isContextNamed, selectedContextName} from './context-store/store.ts'
+import {
+  contextInUse,
+  isContextNamed,
+  type SavedContext,
+  selectedContextName,
+} from './context-store/store.ts'
+import {chooseLoginMethod} from './login/auth.ts'
 import {LOCATIONS, shownLocation} from './login/location.ts'
+import {isReference} from './login/secrets.ts'
+import {resolveSettings, type Settings, textSettings} from './settings/settings.ts'
+import {shownAddress} from './settings/shown-urls.ts'
 
-const CONNECTION_FLAGS = [
-  'context',
-  'no-context',
+/** The connection flags that have a variable. */
+const CONNECTION_VARIABLES = [
   'server',
   'socks-proxy',
   'http-proxy',
@@ -16,6 +24,12 @@ const CONNECTION_FLAGS = [
   'password',
   'token',
   ...LOCATIONS,
+] as const
+
+const CONNECTION_FLAGS = [
+  'context',
+  'no-context',
+  ...CONNECTION_VARIABLES,
   'tlsname',
   'tlsfirst',
   'minimal-requests',
@@ -26,13 +40,51 @@ const CONNECTION_FLAGS = [
 type Given = {[name: string]: unknown}
 
 /** The arguments that another command needs to reach the same streams, with masked secrets. */
-export function selectConnectionFlags(flags: Given): string[] {
-  const given: Given = {
-    ...flags,
-    context: flags.context || findContextOfVariable(flags),
-    // A password alone would log in without a user, and so possibly to another account.
-    user: flags.user ?? (flags.password ? process.env.NATS_USER : undefined),
+export const selectConnectionFlags = (flags: Given): string[] => toArguments(withVariables(flags))
+
+/** Adds flags in place of variables, which may have been set for this command only. */
+export const withVariables = (flags: Given): Given => ({
+  ...flags,
+  context: flags.context || findContextOfVariable(flags),
+  // A password alone would log in without a user, and so possibly to another account.
+  user: flags.user ?? (flags.password ? process.env.NATS_USER : undefined),
+  ...findOverrulingVariables(flags),
+})
+
+/** The variables that are in use, by the names of their flags, if one differs from the context. */
+function findOverrulingVariables(flags: Given): Given {
+  let saved: SavedContext | undefined
+  let settings: Settings
+  try {
+    saved = contextInUse(flags)
+    settings = resolveSettings(flags, process.env, saved)
+  } catch {
+    // The command cannot connect with these settings.
+    return {}
   }
+  if (!saved) return {}
+
+  const {pair, key} = chooseLoginMethod(settings)
+  const isUsed = (name: string) => {
+    if (name === 'user' || name === 'password') return pair !== undefined
+    if (name === 'seed') return key?.kind === 'jwt'
+    return !['creds', 'nkey', 'jwt'].includes(name) || name === key?.kind
+  }
+
+  const given: Given = {}
+  let differs = false
+  for (const name of CONNECTION_VARIABLES) {
+    const {from, name: variable = ''} = settings[name]?.source ?? {}
+    if (from !== 'environment' || !isUsed(name)) continue
+    const value = process.env[variable]!
+    const isSecret = !isAddress(name) && maskValue(name, value, {password: pair}) !== value
+    given[name] = isSecret ? `env://${variable}` : value
+    differs ||= value !== saved.context[textSettings[name].key]
+  }
+  return differs ? given : {}
+}
+
+export function toArguments(given: Given): string[] {
   return CONNECTION_FLAGS.flatMap((name) => {
     const value = given[name]
     if (value === true) return [`--${name}`]
@@ -42,19 +94,22 @@ export function selectConnectionFlags(flags: Given): string[] {
   })
 }
 
+const isAddress = (flag: string): boolean => flag === 'server' || flag.endsWith('-proxy')
+
 function maskValue(flag: string, value: string, given: Given): string {
   // A user without a password is a token.
   const hasPassword = Boolean(given.password || process.env.NATS_PASSWORD)
   const isToken = flag === 'token' || (flag === 'user' && !hasPassword)
-  if (value !== '' && (isToken || flag === 'password')) return MASK
-  if (flag === 'server' || flag.endsWith('-proxy')) return maskServerUrls(value)
+  if (value !== '' && (isToken || flag === 'password')) {
+    return isReference(value) ? shownLocation(value) : MASK
+  }
+  if (isAddress(flag)) return shownAddress(flag, value)
   if (!LOCATIONS.some((name) => name === flag)) return value
   return shownLocation(value, flag === 'jwt' || flag === 'seed')
 }
 
 /**
- * The context that the user has named in NATS_CONTEXT, unless it is the selected one. The variable
- * may have been set for this command only, so a suggested command needs --context.
+ * The context that the user has named in NATS_CONTEXT, unless it is the selected one.
  */
 function findContextOfVariable(flags: Given): string | undefined {
   if (flags['no-context'] || !isContextNamed({})) return undefined
@@ -62,23 +117,29 @@ function findContextOfVariable(flags: Given): string | undefined {
   return name === selectedContextName() ? undefined : name
 }
 
-/**
- * The commands that act in a JetStream domain. It matches only `nats `, after which --js-domain is
- * inserted. Because of the flag `g`, `test` would keep a position between calls: use `search`.
- */
-const JETSTREAM_COMMAND =
-  /\bnats (?=(?:stream|consumer|kv|object|counter|dead-letters|backup|account|lint)\b)/g
+/** The topics and commands that connect to a server, and the aliases that advice uses. */
+const CONNECTING =
+  'account|apply|audit gather|auth account (?:push|pull|query|rm)|auth callout|backup (?:account|restore|stream)|' +
+  'bench(?! compare)|browse|consumer|context explain|counter|dead-letters|diff|events|export|kv|latency|lint|object|' +
+  'pub|publish|reply|req|request|rtt|schema request|server(?! exec| generate| install| mappings| passwd| run)|' +
+  'service|shell|stream|sub|subscribe|top|trace|traffic'
 
-/** The other commands that connect to a server. `re[qp]` is for `request` and `reply`. */
-const OTHER_CONNECTING_COMMAND =
-  /\bnats (?:pub|sub|re[qp]|apply|diff|export|events|service|bench|context explain|auth account (?:push|pull|query)|server (?!run|exec|generate|install|passwd))/
+/**
+ * It matches only `nats `, after which --js-domain is inserted. Because of the flag `g`, `test` would
+ * keep a position between calls: use `search`.
+ */
+const CONNECTING_COMMAND = new RegExp(`\\bnats (?=(?:${CONNECTING})\\b)`, 'g')
+
+/** @param id such as `stream:add` */
+export const connects = (id: string): boolean =>
+  `nats ${id.replaceAll(':', ' ')}`.search(CONNECTING_COMMAND) === 0
 
 /** Messages put values in double quotes, and commands never. */
 const QUOTED_VALUE = /("(?:[^"\\\n]|\\.)*")/
 
 /**
  * Completes a hint or notice that suggests a command, unless that has the flags already.
- * --js-domain is written into each JetStream command, and the other flags follow on a new line.
+ * --js-domain is written into each command, and the other flags follow on a new line.
  *
  * @param indent the spaces before the added line
  */
@@ -86,7 +147,7 @@ export function addConnectionFlags(text: string, given: Given, indent: number): 
   // The parts with an odd index are values.
   const parts = text.split(QUOTED_VALUE)
   const advice = parts.filter((_, index) => index % 2 === 0).join(' ')
-  if (advice.search(JETSTREAM_COMMAND) < 0 && !OTHER_CONNECTING_COMMAND.test(advice)) return text
+  if (advice.search(CONNECTING_COMMAND) < 0) return text
   // A hint that asks for another login must not get the flags of the refused login.
   if (text.includes(LOGIN_FLAGS)) return text
 
@@ -94,7 +155,7 @@ export function addConnectionFlags(text: string, given: Given, indent: number): 
   const {'js-domain': domain, 'minimal-requests': _, ...others} = given
   const domainFlag = domain ? `--js-domain ${quoteForShell(String(domain))}` : ''
   const addDomain = (part: string, index: number) =>
-    index % 2 === 0 ? part.replace(JETSTREAM_COMMAND, () => `nats ${domainFlag} `) : part
+    index % 2 === 0 ? part.replace(CONNECTING_COMMAND, () => `nats ${domainFlag} `) : part
   const lacksDomain = domainFlag !== '' && !text.includes(domainFlag)
   const withDomain = lacksDomain ? parts.map(addDomain).join('') : text
 

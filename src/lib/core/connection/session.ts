@@ -195,6 +195,8 @@ export class Session implements Dialer, Watcher {
   connected(): void {
     clearTimeout(this.httpHintTimer)
     this.wasConnected = true
+    // Otherwise, anybody who can interrupt the connection could ask for the login in plain text.
+    if (getTransport(this.client.connection)?.encrypted) this.prepared.tls.required = true
     const {hungForMs = 0} = this.problems
     this.problems = {}
 

@@ -5,6 +5,8 @@ import {parseProxy} from './settings/proxy.ts'
 import type {Settings} from './settings/settings.ts'
 
 const MAX_SHOWN_BYTES = 4096
+/** The default maximum payload. Masks shorten a text, so any part of it may be shown. */
+const MAX_MASKED_BYTES = 2 ** 20
 /**
  * Replies to older requests are shown with the subject of their inbox instead of that of the
  * request.
@@ -28,7 +30,7 @@ export function traceTraffic(settings: Settings, trace: (text: string) => void):
       if (!options?.reply?.startsWith(inbox)) return
       requests.set(options.reply, subject)
       if (requests.size > MAX_REQUESTS) requests.delete(requests.keys().next().value!)
-      show('>>>', subject, isKey(subject) ? formatSize(payload) : formatBody(payload))
+      show('>>>', subject, isKey(subject) ? formatSize(payload) : formatBody(payload, mask))
     },
     received(subject, data, headers) {
       if (!subject.startsWith(inbox)) return
@@ -42,7 +44,10 @@ export function traceTraffic(settings: Settings, trace: (text: string) => void):
       const isCompressed = request.startsWith('$SYS.') && /^Content-Encoding: gzip$/m.test(header)
       const body = isDirectGet(request)
         ? formatSize(payload)
-        : withoutValue(request, formatBody(isCompressed ? decompressResponse(payload) : payload))
+        : withoutValue(
+            request,
+            formatBody(isCompressed ? decompressResponse(payload) : payload, mask),
+          )
       show('<<<', request, [header, body].filter((part) => part !== '').join('\n'))
     },
   }
@@ -57,11 +62,12 @@ const withoutValue = (request: string, body: string) =>
 
 const formatSize = (payload: Uint8Array | string = '') => `(${Buffer.byteLength(payload)} bytes)`
 
-function formatBody(payload: Uint8Array | string | undefined): string {
-  if (payload === undefined) return ''
+/** It masks before it cuts, because the beginning of a secret would not be recognized. */
+function formatBody(payload: Uint8Array | string = '', mask: (text: string) => string): string {
   const bytes = typeof payload === 'string' ? new TextEncoder().encode(payload) : payload
-  const text = new TextDecoder().decode(bytes.subarray(0, MAX_SHOWN_BYTES))
-  return bytes.length > MAX_SHOWN_BYTES ? `${text}… (${bytes.length} bytes)` : text
+  const text = mask(new TextDecoder().decode(bytes.subarray(0, MAX_MASKED_BYTES)))
+  if (bytes.length <= MAX_SHOWN_BYTES) return text
+  return `${Buffer.from(text).toString('utf8', 0, MAX_SHOWN_BYTES)}… (${bytes.length} bytes)`
 }
 
 /**

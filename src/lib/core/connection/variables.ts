@@ -20,7 +20,7 @@ export async function exportSettings(settings: Settings, saved?: SavedContext): 
 
   // If there is no saved context, the flags form a context that exists only in the variables.
   const {name = 'flags', path = '', context} = saved ?? {}
-  const changed = {name, path, context: {...context, ...overrides}} as SavedContext
+  const changed = {...saved, name, path, context: {...context, ...overrides}} as SavedContext
   return {...variables, ...variablesToKeepContext(changed)}
 }
 

@@ -22,11 +22,9 @@ type UserInfo = {
  * The user of a connection; empty if the server does not support this (before 2.10) or does not
  * permit it.
  */
-export async function userInfo(nc: NatsConnection): Promise<UserInfo> {
+export async function userInfo(nc: NatsConnection, timeout = 1000): Promise<UserInfo> {
   try {
-    const answer = parsePlainJson(
-      (await nc.request('$SYS.REQ.USER.INFO', '', {timeout: 1000})).string(),
-    )
+    const answer = parsePlainJson((await nc.request('$SYS.REQ.USER.INFO', '', {timeout})).string())
     return isObject(answer) && isObject(answer.data) ? (answer.data as UserInfo) : {}
   } catch {
     return {}

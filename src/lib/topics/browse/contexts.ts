@@ -1,7 +1,7 @@
-import {maskServerUrls} from '#core/base/secrets.ts'
 import {READ_ONLY} from '#core/connection/context-store/context.ts'
 import {listContexts} from '#core/connection/context-store/store.ts'
 import {textSettings} from '#core/connection/settings/settings.ts'
+import {shownServers} from '#core/connection/settings/shown-urls.ts'
 import {ListView, wholeListSource} from './list.ts'
 import {type BrowsePage, createPage} from './view.ts'
 
@@ -25,7 +25,7 @@ export function contextList(place: string, use: (name: string) => void): BrowseP
     name: ({name}) => name,
     read: async () =>
       listContexts().contexts.map(({name, context: {url, description, read_only}}) => {
-        return {name, servers: maskServerUrls(url), description, isReadOnly: read_only}
+        return {name, servers: shownServers(url), description, isReadOnly: read_only}
       }),
     item: ({name, servers, description, isReadOnly}) => ({
       cells: [

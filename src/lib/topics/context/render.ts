@@ -1,5 +1,5 @@
 import {maxOfList} from '#core/base/integers.ts'
-import {MASK, maskServerUrls} from '#core/base/secrets.ts'
+import {MASK} from '#core/base/secrets.ts'
 import {type Context, contextKeys} from '#core/connection/context-store/context.ts'
 import {
   displayPath,
@@ -7,6 +7,7 @@ import {
   selectedContextName,
 } from '#core/connection/context-store/store.ts'
 import {shownLocation} from '#core/connection/login/location.ts'
+import {shownAddress, shownServers, shownUrl} from '#core/connection/settings/shown-urls.ts'
 import {
   acceptsInlineSecret,
   checkReference,
@@ -40,9 +41,9 @@ export function renderContext(
     ['Description', context.description],
     ['Minimal Requests', context.minimal_requests ? 'true' : ''],
     ['Read-only', context.read_only ? 'true' : ''],
-    ['Server URLs', maskServerUrls(context.url) || otherServers],
-    ['SOCKS5 Proxy', maskServerUrls(context.socks_proxy)],
-    ['HTTP Proxy', maskServerUrls(context.http_proxy)],
+    ['Server URLs', shownServers(context.url) || otherServers],
+    ['SOCKS5 Proxy', shownUrl(context.socks_proxy)],
+    ['HTTP Proxy', shownUrl(context.http_proxy)],
     ['Username', context.user],
     ['Password', secret(context.password)],
     ['Token', secret(context.token)],
@@ -106,7 +107,7 @@ export function maskedContext(
 export function maskedValue(key: keyof Context, value: Context[keyof Context]) {
   if (typeof value !== 'string' || value === '') return value
   if (key === 'token' || key === 'password') return MASK
-  if (key === 'url' || key.endsWith('_proxy')) return maskServerUrls(value)
+  if (key === 'url' || key.endsWith('_proxy')) return shownAddress(key, value)
   if (key === 'nsc') return shownLocation(value)
   if (!isReferenceKey(key)) return value
   return checkReference(key, value).state === 'embedded'

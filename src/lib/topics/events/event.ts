@@ -1,5 +1,6 @@
 import {randomUUID} from 'node:crypto'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
+import {MASK} from '#core/base/secrets.ts'
 import {dateTime, formatTimeOfDay} from '#core/output/human.ts'
 import {renderRecord, type Section} from '#core/output/layout/record.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
@@ -30,6 +31,8 @@ export const KINDS: ReadonlyMap<string, Describe> = new Map(
 /** The fields that identify and date an event. `time` is used if there is no `timestamp`. */
 const COMMON_FIELDS = {type: '', id: '', timestamp: '', time: ''}
 
+const JWT_FIELD = /("jwt":\s*")[\w.-]+/g
+
 export type Event = {
   subject: string
   text: string
@@ -46,11 +49,13 @@ export type Event = {
 }
 
 /**
- * Reads a message about an event, which may have any content.
+ * Reads a message about an event, which may have any content. The JWTs of clients are masked,
+ * because that of a bearer user is a login.
  *
  * @param received the time for an event without one, in milliseconds since the epoch
  */
-export function readEvent(subject: string, text: string, received: number): Event {
+export function readEvent(subject: string, body: string, received: number): Event {
+  const text = body.replace(JWT_FIELD, `$1${MASK}`)
   const value = tryJson(text)
   const {type, id, timestamp, time} = fitToModel(value, COMMON_FIELDS)
   const knownSuffix =

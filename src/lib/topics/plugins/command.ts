@@ -21,7 +21,9 @@ export abstract class RunsPlugin extends NatsCommand {
     }
 
     const settings = await withSecretsForProgram(await this.settings())
-    const context = this.globals.context ?? process.env.NATS_CONTEXT ?? settings.context
+    // A context that is named gives its login to any server.
+    const selected = settings.withheldLogin ? undefined : settings.context
+    const context = this.globals.context ?? process.env.NATS_CONTEXT ?? selected
     const env = {...process.env, ...connectionVariables(settings), NATS_CONTEXT: context}
     throw new PassedOnExit(await runCommand(command, env, (pass) => this.interruption.passTo(pass)))
   }

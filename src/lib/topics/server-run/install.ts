@@ -1,8 +1,8 @@
 import {mkdir, mkdtemp, rm} from 'node:fs/promises'
 import {join} from 'node:path'
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {maskServerUrls} from '#core/base/secrets.ts'
 import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {shownUrl} from '#core/connection/settings/shown-urls.ts'
 import {isUnknownAuthority} from '#core/connection/tls/invalid-certificate.ts'
 import {openTls} from '#core/connection/tls/tls.ts'
 import {renameFile} from '#core/os/platform.ts'
@@ -91,7 +91,7 @@ function sources(options: InstallOptions) {
 
   const release = {
     name: 'release' as const,
-    title: `the release from ${maskServerUrls(releasesUrl())}`,
+    title: `the release from ${shownUrl(releasesUrl())}`,
     fetch: (folder: string) =>
       fetchTrusting(folder, options.tlsca).catch((error) => {
         if (!fallbackTlsca || !isUnknownAuthority(error.cause ?? error)) throw error

@@ -6,9 +6,9 @@ import {text} from 'node:stream/consumers'
 import {pipeline} from 'node:stream/promises'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {retry} from '#core/base/retry.ts'
-import {maskServerUrls} from '#core/base/secrets.ts'
 import {setDeadline} from '#core/base/timer.ts'
 import {followUrl, sendHttpRequest} from '#core/connection/download.ts'
+import {shownUrl} from '#core/connection/settings/shown-urls.ts'
 import {isUnknownAuthority} from '#core/connection/tls/invalid-certificate.ts'
 import type {OpenTls} from '#core/connection/tls/tls.ts'
 import {SYSTEM, tarProgram} from '#core/os/platform.ts'
@@ -177,7 +177,7 @@ function withRetries<T>(request: () => Promise<T>, {reporter}: Network): Promise
 function statusError(url: string, {statusCode = 0, statusMessage = ''}: IncomingMessage): CliError {
   const Failure = statusCode >= 500 ? TemporaryFailure : CliError
   const status = `${statusCode} ${statusMessage}`.trim()
-  return new Failure(`${maskServerUrls(url)} answers ${status}`, {exitCode: ExitCode.Unreachable})
+  return new Failure(`${shownUrl(url)} answers ${status}`, {exitCode: ExitCode.Unreachable})
 }
 
 function toDownloadError(
@@ -189,7 +189,7 @@ function toDownloadError(
   if (error instanceof CliError) return error
   const {message, code} = error as NodeJS.ErrnoException
   const options = {exitCode: ExitCode.Unreachable, cause: error}
-  const shown = maskServerUrls(url)
+  const shown = shownUrl(url)
   if (timedOut.aborted) return new CliError(`${shown}: no data for ${timeout / 1000} s`, options)
   if (code === 'ECONNRESET') {
     return new TemporaryFailure(`${shown}: the connection was lost`, options)

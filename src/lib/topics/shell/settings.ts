@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {flagTable, shownFlag} from '#core/base/flag-words.ts'
-import {isSecretName, MASK, maskSecrets, maskServerUrls} from '#core/base/secrets.ts'
+import {isSecretName, MASK, maskSecrets} from '#core/base/secrets.ts'
 import {quoteForShell} from '#core/base/text.ts'
 import {type Context, emptyContext, READ_ONLY} from '#core/connection/context-store/context.ts'
 import {
@@ -12,6 +12,7 @@ import {
 } from '#core/connection/context-store/store.ts'
 import {namesPipe} from '#core/connection/login/embed.ts'
 import {resolveSettings, type Settings, textSettings} from '#core/connection/settings/settings.ts'
+import {shownAddress} from '#core/connection/settings/shown-urls.ts'
 import {nameServer} from '#core/connection/settings/target.ts'
 import {globalFlags} from '#core/flags/flags.ts'
 import {
@@ -261,7 +262,7 @@ export function moveValuesToVariables(
 
 /** Addresses can have a login even without a scheme: `user:password@host`. */
 const maskValue = (flag: string, value: string): string =>
-  flag === 'server' || flag.endsWith('-proxy') ? maskServerUrls(value) : maskSecrets(value)
+  flag === 'server' || flag.endsWith('-proxy') ? shownAddress(flag, value) : maskSecrets(value)
 
 const notGlobal = (action: string, written: string) =>
   new UsageError(`${action}: ${shownFlag(written)} is not a global flag`, 'see: help flags')

@@ -1,7 +1,8 @@
 import {createUser} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
-import {maskSecrets, maskServerUrls, mayBeSecret} from '#core/base/secrets.ts'
+import {maskSecrets, maskUnparsedUrl, mayBeSecret} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
+import {shownServers, shownUrl} from '#core/connection/settings/shown-urls.ts'
 
 const seed = new TextDecoder().decode(createUser().getSeed())
 const jwt = 'eyJ0eXAiOiJKV1QifQ.eyJqdGkiOiJYIn0.c2lnbmF0dXJl'
@@ -14,7 +15,9 @@ test.each([
   ['data:;base64,U1VBQQ== given', 'data:;base64,*** given'],
   ['nats://me:secret@h:1 and nats://token@h:2', 'nats://me:***@h:1 and nats://***@h:2'],
   ['nats://me:se/cr@et@h:1,nats://h:2', 'nats://me:***@h:1,nats://h:2'],
-  ['wss://h/path?token=secret, x', 'wss://h/path?***, x'],
+  ['socks5://me:se,cr,et@h:1,nats://h:2', 'socks5://me:***@h:1,nats://h:2'],
+  ['{"url":"nats://h:1","mail":"me@h"}', '{"url":"nats://h:1","mail":"me@h"}'],
+  ['wss://h/path?token=sec,ret x', 'wss://h/path?*** x'],
   ['"ws://me:secret@h/?token=secret" x', '"ws://me:***@h/?***" x'],
   ['nats://h:4222', 'nats://h:4222'],
   ['nothing of the kind: stream ORDERS at 12:30', 'nothing of the kind: stream ORDERS at 12:30'],
@@ -22,16 +25,27 @@ test.each([
 
 test.each([
   ['nats://h:4222', 'nats://h:4222'],
-  ['nats://user:secret@h', 'nats://user:***@h'],
-  ['nats://user:se@cr:et/x@h', 'nats://user:***@h'],
-  ['nats://secret@h', 'nats://***@h'],
-  ['user:secret@h,tls://a:b@[::1]:1, ws://h', 'user:***@h,tls://a:***@[::1]:1, ws://h'],
-  // A comma in a password splits the URL into two servers.
-  ['nats://user:sec,ret@h', 'nats://user:***,***@h'],
+  ['h,other:1', 'h,other:1'],
+  ['nats://user:secret@h', 'nats://user:***@h:4222'],
+  ['nats://secret@h', 'nats://***@h:4222'],
+  ['user:secret@h,tls://a:b@[::1]:1', 'nats://user:***@h:4222,tls://a:***@[::1]:1'],
+  ['nats://user:se@cr:et/x@h', 'nats://***@h'],
+  ['nats://user:s,ec,ret@h', 'nats://***@h'],
+  ['nats://user:12,34@h', 'nats://***@h'],
+  ['user:s,ec,ret@h', '***@h'],
   ['ws://h:80/x?token=secret', 'ws://h:80/x?***'],
   ['[::1]:4222,::1', '[::1]:4222,::1'],
   ['', ''],
-])('the URL %s is shown as %s', (url, shown) => expect(maskServerUrls(url)).toBe(shown))
+])('the URL %s is shown as %s', (url, shown) => expect(shownServers(url)).toBe(shown))
+
+test.each([
+  ['socks5://h:1080', 'socks5://h:1080'],
+  ['socks5://user:s,e@c,ret@h:1080', 'socks5://user:***@h:1080'],
+  ['https://secret@h/releases', 'https://***@h/releases'],
+  ['http://user:12/34@h', 'http://***@h'],
+  ['http://user:se@cr/et@h', 'http://***@h'],
+  ['user:sec,ret@h:1080', '***@h:1080'],
+])('the proxy or mirror %s is shown as %s', (url, shown) => expect(shownUrl(url)).toBe(shown))
 
 describe('a value that should be a file name', () => {
   test.each([
@@ -64,7 +78,7 @@ test('long texts are masked in linear time', () => {
   for (const part of [...harmless, 'eyJ', 'S', '-----BEGIN', 'ws://h?']) {
     const text = part.repeat(200_000 / part.length)
     // A pattern that is quadratic takes minutes.
-    for (const mask of [maskSecrets, maskServerUrls]) {
+    for (const mask of [maskSecrets, maskUnparsedUrl]) {
       const masked = mask(text)
       expect(mask(masked), part).toBe(masked)
     }

@@ -15,7 +15,13 @@ import {configFolder, fileKey, homeFolder} from '#core/os/platform.ts'
 import {type Context, checkName, contextFromText, nameProblem} from './context.ts'
 import {isHiddenByExec} from './exec.ts'
 
-export type SavedContext = {name: string; path: string; context: Context}
+export type SavedContext = {
+  name: string
+  path: string
+  context: Context
+  /** The user has not named it for this command, and may not have it in mind. */
+  isOnlySelected?: true
+}
 
 export const contextFolder = () => join(configFolder(), 'context')
 export const selectedFile = () => join(configFolder(), 'context.txt')
@@ -195,7 +201,7 @@ export function readSelectedContext(): SavedContext | undefined {
   if (name === undefined || isHiddenByExec(name)) return undefined
 
   const context = nameProblem(name) ? undefined : readIfSaved(name)
-  if (context) return {name, path: contextPath(name), context}
+  if (context) return {name, path: contextPath(name), context, isOnlySelected: true}
   throw new NotFoundError(
     `the selected context ${quote(name)} does not exist`,
     'select another with `nats context select`, none with `nats context unselect`, or add --no-context',

@@ -56,6 +56,9 @@ export function chooseLogin(settings: Settings, server: Server): Login {
 
   const {pair, key, unused} = chooseLoginMethod(settings)
   const login: Login = {key, sent: [], unused}
+  if (settings.withheldLogin) {
+    unused.push(`the login of context "${settings.context}": it is for other hosts`)
+  }
 
   if (server.user !== undefined && !overridesUrl(settings, pair)) {
     addFromUrl(login, settings, server, pair)

@@ -51,6 +51,7 @@ export function withRunLogin(settings: Settings): Settings | undefined {
     ...settings,
     user: {source, value: login.user},
     password: {source, value: login.password},
+    withheldLogin: undefined,
   }
 }
 

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {maskServerUrls} from '#core/base/secrets.ts'
+import {maskUnparsedUrl} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
 import type {ProxyServer} from '#core/wire/server.ts'
 import {describeSource, type Setting, type Settings} from './settings.ts'
@@ -41,7 +41,7 @@ export function parseProxy(settings: Settings): ProxyServer | undefined {
 
   const article = kind === 'HTTP' ? 'an' : 'a'
   throw new UsageError(
-    `${describeSource(setting, flag)}: ${quote(maskServerUrls(setting.value))} is not ${article} ${kind} proxy`,
+    `${describeSource(setting, flag)}: ${quote(maskUnparsedUrl(setting.value))} is not ${article} ${kind} proxy`,
     `use ${scheme}://HOST:PORT or ${scheme}://USER:PASSWORD@HOST:PORT`,
   )
 }

@@ -1,8 +1,11 @@
 import type {NatsConnection, ServerInfo} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
-import {MASK, maskServerUrls} from '#core/base/secrets.ts'
+import {MASK, maskUnparsedUrl} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
 import {formatUrl, isWebSocket, type Server} from '#core/wire/server.ts'
+
+/** A URL without a login, and then an @ before the next URL begins: `nats://user:12,34@host`. */
+const COMMA_IN_LOGIN = /:\/\/[^@,/]*,[^@/]*@/
 
 const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}
 
@@ -13,11 +16,19 @@ const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}
  * @param where the source in errors, which never show the part before an `@`
  */
 export function parseServers(text: string, where: string): Server[] {
+  // The parts of such a password would be looked up and printed as hosts.
+  if (COMMA_IN_LOGIN.test(text)) {
+    throw new UsageError(
+      `${where}: ${quote(maskUnparsedUrl(text))} has a comma before its @`,
+      'write a comma as %2C in a password, and begin each URL of a list with its scheme',
+    )
+  }
+
   const servers = text
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '')
-    .map((part) => parseServer(part, where))
+    .map((part) => parseServer(part, text, where))
   if (new Set(servers.map(isWebSocket)).size > 1) {
     throw new UsageError(
       `${where} mixes websocket and other URLs`,
@@ -27,9 +38,20 @@ export function parseServers(text: string, where: string): Server[] {
   return servers
 }
 
-function parseServer(text: string, where: string): Server {
+/** The servers of a context whose URL is overruled. An invalid URL is then no error. */
+export function parseUnusedServers(url: string): Server[] {
+  try {
+    return parseServers(url, 'context')
+  } catch {
+    return []
+  }
+}
+
+function parseServer(text: string, list: string, where: string): Server {
   const fail = (problem: string, hint: string) => {
-    throw new UsageError(`${where}: ${quote(maskServerUrls(text))} ${problem}`, hint)
+    // In a list with an @, this text may be a part of a password.
+    const shown = maskUnparsedUrl(list.includes('@') ? list : text)
+    throw new UsageError(`${where}: ${quote(shown)} ${problem}`, hint)
   }
 
   const [, given = 'nats', rest = ''] = text.match(/^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is) ?? []

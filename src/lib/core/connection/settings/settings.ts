@@ -1,9 +1,12 @@
+import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {MAX_TIMER_MS} from '#core/base/timer.ts'
 import {parseMilliseconds} from '#core/base/units.ts'
 import type {Server} from '#core/wire/server.ts'
-import {parseServers} from './servers.ts'
+import {isSameHost} from '#core/wire/server.ts'
+import {readExecSession} from '../context-store/exec.ts'
+import {parseServers, parseUnusedServers} from './servers.ts'
 
 /**
  * The source of a setting; `name` is the flag (`--user`), the variable (`NATS_USER`) or the
@@ -17,7 +20,11 @@ export type SettingSource = {
 }
 export type Setting<T = string> = {value: T; source: SettingSource}
 
-type NamedContext = {name: string; context: {readonly [key: string]: unknown}}
+export type NamedContext = {
+  name: string
+  context: {readonly [key: string]: unknown}
+  isOnlySelected?: boolean
+}
 
 export type GivenFlags = {readonly [flag: string]: unknown}
 
@@ -71,6 +78,11 @@ export type Settings = {
   context?: string
   /** What forbids commands that write or delete, if anything does. */
   readOnly?: SettingSource
+  /**
+   * Set if the command has no login of its own, and that of the selected context is not sent. It may
+   * then be in another account than the user expects.
+   */
+  withheldLogin?: {changesData?: boolean}
 }
 
 const DEFAULT_SERVER = 'nats://127.0.0.1:4222'
@@ -133,7 +145,7 @@ export function resolveSettings(
     )
   }
 
-  return {
+  const settings: Settings = {
     // The fields below replace those of `texts` that need to be parsed, checked or combined.
     ...texts,
     ...treatLoneUserAsToken(texts, fromContext('user')),
@@ -155,6 +167,35 @@ export function resolveSettings(
     'js-api-prefix': findPrefix('js-api-prefix'),
     'js-event-prefix': findPrefix('js-event-prefix'),
   }
+  return withholdLogin(settings, context)
+}
+
+/**
+ * Removes the password, token or bearer JWT of a context that is only selected, unless the context
+ * lists the hosts of all servers. A server that gets one of these can log in with it.
+ */
+export function withholdLogin(settings: Settings, saved?: NamedContext): Settings {
+  const {server, seed} = settings
+  const url = saved?.isOnlySelected && saved.context.url
+  if (!url || server.source.from === 'context' || followsGoClient()) return settings
+  if (server.source.name === 'NATS_URL' && readExecSession()) return settings
+
+  const listed = parseUnusedServers(String(url))
+  const isListed = ({host}: Server) => listed.some((one) => isSameHost(one.host, host))
+  const secrets = (['password', 'token', 'jwt'] as const).filter(
+    (name) => settings[name]?.source.from === 'context' && !(name === 'jwt' && seed),
+  )
+  if (secrets.length === 0 || server.value.every(isListed)) return settings
+
+  const rest = {...settings}
+  for (const name of secrets) rest[name] = undefined
+  if (!rest.password) rest.user = undefined
+
+  const {password, token, creds, nkey, jwt} = rest
+  const hasOwnLogin =
+    rankSources(password, token, creds, nkey, jwt) < RANKS.context ||
+    server.value.every(({user}) => user !== undefined)
+  return hasOwnLogin ? rest : {...rest, withheldLogin: {}}
 }
 
 /** Undefined unless the value is a text that is not empty. */

@@ -1,7 +1,7 @@
 import {isInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
-import {shellLine} from '#core/base/text.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
+import {adviceCommand, formatCommands} from '../health/advice.ts'
 import {type Fields, listDifferences} from './fields.ts'
 
 type Settings<Options> = {
@@ -42,7 +42,8 @@ export function equivalentCommand<Options extends object>(
         durations.includes(option) && isInteger(item) ? formatNanoseconds(item) : String(item)
       return [value].flat().flatMap((item) => [`--${option}`, text(item)])
     })
-  const line = shellLine`nats ${[...words, ...flags]} --defaults`
+  const [topic, verb, ...names] = words
+  const line = formatCommands([adviceCommand(topic!, verb!, names, ...flags, '--defaults')])
   return `Equivalent command:\n${line}`
 }
 

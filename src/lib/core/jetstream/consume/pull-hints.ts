@@ -5,7 +5,7 @@ import {formatNumber, goDuration} from '#core/output/human.ts'
 import {isStderrDiscarded} from '#core/output/terminal.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, isAtMaxAckPending} from '../api/consumers.ts'
-import {describeHigherLimit} from '../health/advice.ts'
+import {adviceCommand, describeHigherLimit, formatCommands} from '../health/advice.ts'
 import {consumerProblems, describeBlocked} from '../health/consumer.ts'
 import type {ConsumerStatus} from './look-up.ts'
 
@@ -57,8 +57,8 @@ function explainDelay(info: LateMessages['info']): string {
 }
 
 function suggestUnblocking({stream_name: stream, name, config}: ConsumerInfo): string {
-  const edit = shellLine`nats consumer edit ${stream} ${name} --max-pending`
-  return `acknowledge its messages when they are redelivered after the ack wait, or raise the limit with \`${edit} LIMIT\`; ${describeHigherLimit(config)}`
+  const edit = shellLine`nats consumer edit ${stream} ${name} --max-pending LIMIT`
+  return `acknowledge its messages when they are redelivered after the ack wait, or raise the limit with \`${edit}\`; ${describeHigherLimit(config)}`
 }
 
 function suggestUnpin({stream_name: stream, name, config}: ConsumerInfo): string {
@@ -95,6 +95,6 @@ export async function explainFilters(
   )
   if (!found) return undefined
 
-  const words = [stream, name, ...(found.correction ?? ['--filter', 'SUBJECT'])]
-  return `${found.text} (change it: ${shellLine`nats consumer edit ${words}`})`
+  const flags = found.correction ?? ['--filter', 'SUBJECT']
+  return `${found.text} (change it: ${formatCommands([adviceCommand('consumer', 'edit', [stream, name], ...flags)])})`
 }

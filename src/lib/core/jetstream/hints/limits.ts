@@ -44,15 +44,17 @@ export async function explainFull({api, stream, description}: RequestFailure) {
   const kind = isSize ? findBucketKind(stream) : undefined
   const name = stream.slice(kind?.prefix.length)
   const what = `${kind ? 'bucket' : 'stream'} ${name}`
-  const edit = shellLine`nats ${kind?.topic ?? 'stream'} edit ${name} ${kind ? '--max-bucket-size' : flag!}`
+  const flagName = kind ? 'max-bucket-size' : flag!.slice('--'.length)
+  const edit = (value: string | number) =>
+    shellLine`nats ${kind?.topic ?? 'stream'} edit ${name} --${flagName} ${value}`
   const limit = Number((await inTime(streamSettings(api, stream)))?.config[field])
-  if (!(limit > 0)) return `${what} is full: raise its limit with ${edit} LIMIT`
+  if (!(limit > 0)) return `${what} is full: raise its limit with ${edit('LIMIT')}`
 
   // The size of what was refused is unknown here.
   if (isSize) {
-    return `${what} is limited to ${bytes(limit)}: make room for the new data and its overhead with ${edit} SIZE`
+    return `${what} is limited to ${bytes(limit)}: make room for the new data and its overhead with ${edit('SIZE')}`
   }
-  return `${what} is limited to ${counted(limit, 'message')} (${field}): raise that with ${edit} ${2 * limit}`
+  return `${what} is limited to ${counted(limit, 'message')} (${field}): raise that with ${edit(2 * limit)}`
 }
 
 const ANY_CONSUMER_LIMIT =

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {maskServerUrls} from '#core/base/secrets.ts'
+import {shownServers} from '#core/connection/settings/shown-urls.ts'
 import type {YamlEntry} from '#core/documents/yaml.ts'
 import {type FileSource, readTextValue} from './values.ts'
 
@@ -111,5 +111,5 @@ function collectPlaces(
 
 const formatPlaces = (places: Map<string, string>) =>
   [...places]
-    .map(([name, place]) => `${name ? maskServerUrls(name) : 'the default one'} (${place})`)
+    .map(([name, place]) => `${name ? shownServers(name) : 'the default one'} (${place})`)
     .join(', ')

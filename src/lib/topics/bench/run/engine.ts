@@ -27,6 +27,7 @@ import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import {clock, sleep} from '../measure/clock.ts'
 import {sharedCounters} from '../measure/tally.ts'
 import type {GroupMember} from '../plan/plan.ts'
+import {maskHeaders} from '../plan/plan.ts'
 import {type EarlyEnd, findFailure, findMessageShortage, isIncomplete} from '../result/failure.ts'
 import {
   type AgentFacts,
@@ -154,7 +155,7 @@ export async function runBench(
       id: bench.id,
       started,
       command,
-      plan: withDedupWindow(plan, setup),
+      plan: maskHeaders(withDedupWindow(plan, setup)),
       environment: describeEnvironment(version, localThreads),
       server: bench.firstClientServer ?? server,
       receiver,

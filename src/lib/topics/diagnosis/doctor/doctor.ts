@@ -5,7 +5,11 @@
 import {CliError} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {quoteForShell} from '#core/base/text.ts'
-import {selectConnectionFlags} from '#core/connection/same-connection.ts'
+import {
+  selectConnectionFlags,
+  toArguments,
+  withVariables,
+} from '#core/connection/same-connection.ts'
 import {LOGIN_SETTINGS} from '#core/connection/settings/partner.ts'
 import {type Advice, advise} from '#core/jetstream/health/advice.ts'
 import {counted, formatNumber} from '#core/output/human.ts'
@@ -336,8 +340,8 @@ export type OtherContexts = {
   system?: string
   /** The name of the context for all other commands. */
   account?: string
-  /** The URLs of the servers, if neither `system` nor `account` is set. */
-  server?: string
+  /** If neither of them is set: the flags that reach the servers without a context and a login. */
+  route?: Json
 }
 
 /** Matches each of the commands that `&&` joins in a line, up to `--` or a comment. */
@@ -369,18 +373,16 @@ export function addConnection(
 }
 
 /** All commands but `server …` need the login of the account, not that of the system account. */
-function chooseAccountFlags(givenFlags: Json, {account, server}: OtherContexts): string[] {
-  if (!account && !server) return selectConnectionFlags(givenFlags)
+function chooseAccountFlags(givenFlags: Json, {account, route}: OtherContexts): string[] {
+  if (!account && !route) return selectConnectionFlags(givenFlags)
 
-  const noLogin = Object.fromEntries([...LOGIN_SETTINGS, 'tlskey'].map((name) => [name, undefined]))
-  const flags = selectConnectionFlags({
-    ...givenFlags,
-    ...noLogin,
-    context: account ?? givenFlags.context,
-  })
-  // A context that remains in the flags may be that of the system account, so the URLs replace all
-  // of them. Without any flags, the plain command reaches the same servers.
-  return server && flags.length > 0 ? ['--server', server] : flags
+  const flags = withVariables(givenFlags)
+  for (const name of [...LOGIN_SETTINGS, 'tlskey']) flags[name] = undefined
+  if (account) return toArguments({...flags, context: account})
+
+  // A named context or a URL may have the login of the system account.
+  const mayHaveLogin = flags.context || flags.server
+  return toArguments(mayHaveLogin ? {...flags, ...route, context: undefined} : flags)
 }
 
 export function renderDiagnosis(diagnosis: Diagnosis, system: System): Promise<Text> {
