@@ -125,5 +125,9 @@ test('before 2.15, fewer replicas and a failed peer-remove get a warning', async
   expect((await old.app(edit)).stderr).toMatch(warning)
   const stdin = 'streams: [{name: THREE, num_replicas: 1}]'
   await old.app.fails('apply -f - --dry-run', 10, warning, {stdin})
-  await old.app.fails(`stream cluster peer-remove THREE ${old.victim.name}`, 1, 'removed anyway')
+  await old.app.fails(
+    `stream cluster peer-remove THREE ${old.victim.name} --yes`,
+    1,
+    'removed anyway',
+  )
 })

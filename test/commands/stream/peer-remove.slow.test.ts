@@ -44,6 +44,14 @@ test('one current follower is enough, and so is the leader', async () => {
   }
 })
 
+test('a script needs a yes if a consumer loses its position', async () => {
+  const {code, stderr} = await app(`stream cluster peer-remove THREE ${victim.name}`)
+  expect([code, stderr]).toEqual([
+    2,
+    expect.stringMatching(/1 consumer loses its position.*--yes/s),
+  ])
+})
+
 test('server cluster peer-remove names a consumer only on its own server', async () => {
   const preview = (name: string) => sys(`server cluster peer-remove ${name} --dry-run`)
   expect((await preview(victim.name)).stderr).toContain('can lose their position: WORKER')

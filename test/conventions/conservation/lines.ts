@@ -163,8 +163,8 @@ function createBaseLine(command: Command): string | undefined {
     words.push(value)
   }
 
-  for (const {name, required, hidden} of Object.values(command.flags)) {
-    if (name === 'yes' && hidden) continue
+  for (const {name, required} of Object.values(command.flags)) {
+    if (name === 'yes' && command.id !== 'apply') continue
     const isTarget = command.id.startsWith('bench:') && ['stream', 'bucket'].includes(name)
     const value = required || isTarget ? findValue(command, name) : undefined
     if (required && value === undefined) return undefined

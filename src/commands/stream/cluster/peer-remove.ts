@@ -36,7 +36,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     all: pickFromAllFlag,
     ...confirmationFlags,
     force: forceOverrideFlag('Skip the confirmation, and remove even the only copy'),
-    yes,
+    yes: {...yes, hidden: false},
   }
 
   async run() {

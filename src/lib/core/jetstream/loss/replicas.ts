@@ -8,7 +8,7 @@ import {isNotFound, isOffline, isTemporary, isUnreachable} from '../api/api-erro
 import type {ClusterInfo} from '../api/cluster.ts'
 import {listReachableConsumers} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
-import {type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
+import {addLosses, type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
 import {infoFromAnyReplica, isFromLeader, type LeaderInfo, type StreamInfo} from '../api/streams.ts'
 import {listFollowers} from '../cluster/cluster-info.ts'
 import {toServerHash} from '../cluster/hash.ts'
@@ -64,7 +64,7 @@ export async function forecastRemovedReplica(
 
     const consumers = await findLostConsumers(api, info, peer)
     const moved = isFromLeader(info) ? await estimateMove(api, info) : UNCHECKED_MOVE
-    return {...forecastOf({...moved, ...consumers}), isOnlyCopy: false, info}
+    return {...forecastOf(addLosses([moved, {...NO_LOSS, ...consumers}])), isOnlyCopy: false, info}
   } catch (error) {
     if (isNotFound(error) || !(error instanceof CliError)) throw error
     const loss = {...NO_LOSS, unchecked: `what is lost: ${error.message}`}

@@ -58,7 +58,7 @@ export function addLosses(losses: Loss[]): Loss {
     estimated: isEstimated ? [...descriptions].join(' and ') : undefined,
     positions: losses.reduce((sum, {positions}) => sum + positions, 0),
     later: losses.find((loss) => loss.later !== undefined)?.later,
-    isDelayed: !losses.some(isImmediateLoss),
+    isDelayed: losses.some(isLoss) && !losses.some(isImmediateLoss),
     otherStreams: otherStreams.size > 0 ? [...otherStreams] : undefined,
     unchecked: unchecked.length > 0 ? unchecked.join(', and ') : undefined,
   }

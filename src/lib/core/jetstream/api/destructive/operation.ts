@@ -39,14 +39,14 @@ type Subject = {action: string; consumer?: string}
 /** Describes what an operation deletes: `deletes 5 messages`, `2 consumers lose their position`. */
 export function describeLoss(
   operation: Subject,
-  {messages, estimated, positions, later = 0}: Loss,
+  {messages, estimated, positions, later = 0, isDelayed}: Loss,
 ): string[] {
   const parts: string[] = []
   if (messages > 0) {
     const deleted = estimated
       ? `${estimated}, at most ${formatNumber(messages)}`
       : counted(messages, 'message')
-    parts.push(`deletes ${deleted}`)
+    parts.push(`deletes ${deleted}${isDelayed ? ', but not at once' : ''}`)
   }
 
   if (positions > 0) parts.push(describePositions(operation, positions))
