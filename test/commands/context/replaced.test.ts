@@ -31,6 +31,13 @@ describe('a variable replaces the saved server or login only after a yes', () =>
     expect(await add('add prod', env)).toMatchObject({code: 0})
   })
 
+  test('also a login in the URL', async () => {
+    const {add, run} = await withProd()
+    await run('context add url --server nats://app:first@old.invalid')
+    const {code, stderr} = await add('add url', {NATS_USER: 'other', NATS_PASSWORD: 'second'})
+    expect([code, stderr]).toEqual([2, expect.stringContaining('hint: unset NATS_USER')])
+  })
+
   test('a terminal asks', async () => {
     const {json, options} = await withProd()
     const env = {NATS_URL: 'new.invalid'}

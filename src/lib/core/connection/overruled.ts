@@ -7,7 +7,7 @@ import {UsageError} from '#core/base/errors.ts'
 import {formatAddress, isSameHost, type Server} from '#core/wire/server.ts'
 import type {Context} from './context-store/context.ts'
 import {readExecSession} from './context-store/exec.ts'
-import {chooseLoginMethod, overridesUrl} from './login/auth.ts'
+import {chooseLogin, chooseLoginMethod, overridesUrl} from './login/auth.ts'
 import {filePath} from './login/location.ts'
 import {isReference} from './login/secrets.ts'
 import {parseUnusedServers} from './settings/servers.ts'
@@ -28,6 +28,11 @@ export function findOverruled(settings: Settings, context: Context): Overruled |
     savedServers.some(({host, port}) => port === one.port && isSameHost(host, one.host))
   if (server.source.from === 'environment' && context.url !== '' && !server.value.every(isSaved)) {
     return {variable: 'NATS_URL', used: server.value.map(formatAddress).join(', ')}
+  }
+
+  const sendsLogin = () => chooseLogin(settings, server.value[0]!).sent.length > 0
+  if (server.source.from === 'environment' && savedServers[0]?.user && !sendsLogin()) {
+    return {variable: 'NATS_URL', used: 'the server without the login of the context'}
   }
 
   const variable =
@@ -75,8 +80,6 @@ function findVariableOfOtherLogin(
   const savedLogins = [creds, nsc, nkey, jwt, user || savedServers[0]?.user, context.token]
     .filter(Boolean)
     .map(String)
-  const dropsLoginOfUrl = server.source.from === 'environment' && savedServers[0]?.user
-  if (!usedLogin && dropsLoginOfUrl) return server.source.name
   if (usedLogin?.source.from !== 'environment' || savedLogins.length === 0) return undefined
 
   // If the context has a reference such as env://NAME, a plugin gets its text in a variable. A

@@ -65,6 +65,9 @@ export abstract class ContextBaseCommand extends NatsCommand {
   private explainIgnored(flag: string): string {
     if (savedSettings[flag]?.key) return '; to save it, pass it to `nats context edit NAME`'
     if (flag in savedSettings) return '; contexts do not save it'
+    if (flag === 'context' && this.ctor.id === 'context:add') {
+      return '; only a new context can be a copy'
+    }
     return this.ctor.args?.name ? '; this command takes the context as an argument' : ''
   }
 }

@@ -34,9 +34,11 @@ const SERVER_AND_LOGIN: (keyof Context)[] = [
   'key',
 ]
 
-/** The keys of the server and the login that were set, and get another value. */
+/** The keys of the server and the login that get another value, or that overrule a login in the URL. */
 export const listReplacedServerAndLogin = (before: Context, after: Context): string[] =>
-  SERVER_AND_LOGIN.filter((key) => before[key] && before[key] !== after[key])
+  SERVER_AND_LOGIN.filter(
+    (key) => (before[key] || before.url.includes('@')) && before[key] !== after[key],
+  )
 
 function show(context: Context, key: keyof Context): string {
   const isToken = key === 'user' && context.user && !context.password
