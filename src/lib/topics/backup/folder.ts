@@ -361,12 +361,17 @@ function readOwnBackup(folder: string, stream: string): BackupDescription | unde
 
 /**
  * Whether a stream is not the one of an old backup, as after a lost disk. Its last sequence has
- * gone back, or it has only later messages, and has used the old sequences or was created later.
+ * gone back, or its first message is not one of the old ones, or it has only later messages, and has
+ * used the old sequences or was created later.
  */
 function isCreatedAgain(old: StreamState, state: StreamState, created = ''): boolean {
   if (state.last_seq < old.last_seq) return true
   const isAfterOld = (time = '') => Date.parse(time) > Date.parse(old.last_ts ?? '')
   if (state.messages === 0) return isAfterOld(created)
+
+  const shift = Date.parse(state.first_ts ?? '') - Date.parse(old.first_ts ?? '')
+  const startsElsewhere = state.first_seq === old.first_seq ? Math.abs(shift) > 0 : shift < 0
+  if (old.messages > 0 && state.first_seq >= old.first_seq && startsElsewhere) return true
   return isAfterOld(state.first_ts) && (state.first_seq <= old.last_seq || isAfterOld(created))
 }
 
