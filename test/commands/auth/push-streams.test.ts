@@ -21,7 +21,7 @@ test.each([
   ['--no-jetstream', /deletes 1 memory stream \(CACHE\).*hides 2 streams \(ENDLESS, LARGE\)/s],
   ['--js-stream-size-required', /hides 1 stream \(ENDLESS\) at the next restart/],
   ['--js-disk-stream 5m', /hides 1 stream \(LARGE\) at the next restart/],
-  ['--js-memory-stream 5k', /hides 1 stream \(CACHE\) at the next restart/],
+  ['--js-memory-stream 5k', /deletes 1 memory stream \(CACHE\) at the next restart/],
 ])('a push after %s needs a yes', async (flag, warning) => {
   const {options, run, fails, push, listStreams} = await startWithStreams()
   await run(`auth account edit APP ${flag}`)

@@ -1,6 +1,6 @@
 // Servers accept an account whose limits its existing streams violate. If JetStream is turned off,
-// they delete its memory streams at once. Any other such stream stays on disk, but is not loaded at
-// the next restart.
+// they delete its memory streams at once. Otherwise such streams are not loaded at the next
+// restart: those in memory are then lost, also with replicas, and the others stay on disk.
 
 import {describeError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -35,11 +35,14 @@ export async function findLostStreams(
 
   const {configs, unchecked} = await readStreams(servers, claims.sub)
   const lost = configs.filter((config) => isAllowed(config, before) && !isAllowed(config, after))
-  const deleted = hasJetStream(after) ? [] : lost.filter(({storage}) => storage === 'memory')
+  const deleted = lost.filter(({storage}) => storage === 'memory')
   const hidden = lost.filter((config) => !deleted.includes(config))
 
   const warnings = []
-  if (deleted.length > 0) warnings.push(`deletes ${listStreams(deleted, 'memory stream')}`)
+  if (deleted.length > 0) {
+    const when = hasJetStream(after) ? ' at the next restart' : ''
+    warnings.push(`deletes ${listStreams(deleted, 'memory stream')}${when}`)
+  }
   if (hidden.length > 0) {
     const when = hasJetStream(after) ? 'at the next restart' : 'until JetStream is on again'
     warnings.push(`hides ${listStreams(hidden, 'stream')} ${when}`)

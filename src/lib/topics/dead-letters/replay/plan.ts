@@ -114,7 +114,9 @@ function listWarnings(copies: ReplayCopy[], places: Places, consumers: Consumers
     for (const {config} of copy.places.map(({stream}) => stream)) {
       if (config.retention === 'limits' || !discardsOldAtLimit(config)) continue
       const limits = listSizeLimits(config).join(' or ')
-      warnings.add(`${config.name} deletes its oldest jobs at its limit (${limits}), also copies`)
+      warnings.add(
+        `${config.name} deletes its oldest jobs at its limit (${limits}), including replayed ones`,
+      )
     }
 
     const leavesStream = listOriginalsToDelete(copy).some(

@@ -60,7 +60,7 @@ export function checkInterestMoves(
   if (refused.length === 0) return
 
   const isAboutLeaders = refused.every((placed) => judge(placed) === 'leader')
-  const stepDown = isAboutLeaders ? 'make their leaders step down first, or ' : ''
+  const stepDown = isAboutLeaders ? 'first run `nats stream cluster step-down` for each, or ' : ''
   const names = new Set(refused.map(({stream}) => stream))
   const flags = shellLine`${[...names].flatMap((name) => ['--allow-delete', name])}`
   const title = shortList(refused.map(nameStream)).join(', ')
