@@ -267,13 +267,16 @@ test('a user who may not pull keeps watching when its consumer is deleted', asyn
   const watching = as('push').start('kv watch WATCHED')
   await watching.waitFor('stdout', /key: 0/)
 
+  // The watch may first have a pull consumer, which it removes when its requests are refused.
+  const findPushConsumer = async () => {
+    const {consumers} = await admin.api('CONSUMER.LIST.KV_WATCHED')
+    return consumers.length === 1 && consumers[0].config.deliver_subject && consumers[0].name
+  }
   for (const value of [1, 2]) {
-    const [consumer] = (await admin.api('CONSUMER.NAMES.KV_WATCHED')).consumers
-    await admin.api(`CONSUMER.DELETE.KV_WATCHED.${consumer}`)
+    await until(findPushConsumer)
+    await admin.api(`CONSUMER.DELETE.KV_WATCHED.${await findPushConsumer()}`)
     await as('admin')(`kv put WATCHED key ${value}`)
     await watching.waitFor('stdout', new RegExp(`key: ${value}`))
-    // A pull consumer that was refused may still be being removed.
-    await until(async () => (await admin.api('CONSUMER.NAMES.KV_WATCHED')).total === 1)
   }
 
   watching.kill('SIGINT')
