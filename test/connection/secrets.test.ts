@@ -82,7 +82,7 @@ describe('a command line with a mistake in it', () => {
     [['rtt', '--password', 'my', secret], 'is not a count'],
     [['--password', 'my', secret, 'rtt'], 'unknown command'],
     [['rtt', `nats://me:${secret}@h`], 'is not a count'],
-    [['rtt', '-s', `nats://me:${secret},x@h`], 'has no valid port'],
+    [['rtt', '-s', `nats://me:${secret},x@h`], 'has a comma before its @'],
     [['rtt', '-s', `me:${secret}@h:x`], 'has no valid port'],
     [['context', 'select', `nats://me:${secret}@h`], 'not a context name'],
     [['rtt', '--context', `nats://me:${secret}@h`], 'not a context name'],

@@ -93,7 +93,7 @@ test('the container of the manifest for agents logs in, runs a benchmark, and le
 
   const agent = nats.startShell(`exec ${[entrypoint, ...args].map(quote).join(' ')}`, options)
   await agent.waitFor('stderr', /is ready for/)
-  const bench = 'bench pub orders --msgs 1000 --agents 1 --json'
+  const bench = 'bench pub bench.orders --msgs 1000 --agents 1 --json'
   const {stdout, stderr, code} = await server.nats(bench, {env: {NATS_CREDS: creds}})
   expect(code, stderr).toBe(0)
   expect(JSON.parse(stdout).runs[0].clients).toMatchObject([{agent: hostname(), messages: 1000}])

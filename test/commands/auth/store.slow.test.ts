@@ -390,12 +390,12 @@ test('auth check finds JWTs and imports that servers would reject', async () => 
   }
 })
 
-test('a user is revoked by name or key, and can be revoked again', async () => {
+test('a user is revoked by its key, and can be revoked again', async () => {
   const {run, json} = place()
   await run('auth operator add O', 'auth account add A --defaults', 'auth user add u A --defaults')
   const [key] = await run('auth user info u A')
   const id = /\((U\w+)\)/.exec(key!)![1]!
-  await run('auth user rm u A --revoke --force')
+  await run(`auth user rm ${id} A --revoke --force`)
 
   const revoked = async () => saying((await json('auth account info A')).token).nats.revocations[id]
   const first = await revoked()

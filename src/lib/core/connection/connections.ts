@@ -298,7 +298,10 @@ export class Connections {
     if (readOnlyRefusal) refuseIfReadOnly(resolved, readOnlyRefusal)
     // The target is that of the command, even if this connection has other settings.
     if (this.ownSettings) this.target ??= describeTarget(await this.ownSettings)
-    await this.loadConnectionFlags()
+    const hasFlags = Object.keys(this.flags).some(
+      (name) => name in resolved || name === 'no-context',
+    )
+    if (hasFlags || this.contextRead.context) await this.loadConnectionFlags()
 
     // A trace is attached when a connection opens, so it needs a connection of its own.
     if (pool && !events.trace) return pool.connect(resolved, events)

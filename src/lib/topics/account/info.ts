@@ -1,13 +1,17 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {type Integer, maxInteger} from '#core/base/integers.ts'
 import {isSystemUser} from '#core/connection/login/system-user.ts'
+import {
+  type Permissions,
+  type SubjectPermissions,
+  userInfo,
+} from '#core/connection/login/user-info.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {type AccountInfo, listTiers, type Usage} from '#core/jetstream/api/requirements.ts'
 import {isNearLimit} from '#core/jetstream/health/stream.ts'
 import {covers} from '#core/message/subject.ts'
 import {bytes, duration, formatNumber, goDuration} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
-import {type Permissions, type SubjectPermissions, userInfo} from '#core/system-api/user-info.ts'
 import {getPeerAddress, getSecurity} from '#core/wire/internals.ts'
 
 export function accountSections(info: AccountInfo, maxPayload: number): Section[] {

@@ -26,9 +26,9 @@ test.each([
 test.each([
   ['nats://h:4222', 'nats://h:4222'],
   ['h,other:1', 'h,other:1'],
-  ['nats://user:secret@h', 'nats://user:***@h:4222'],
-  ['nats://secret@h', 'nats://***@h:4222'],
-  ['user:secret@h,tls://a:b@[::1]:1', 'nats://user:***@h:4222,tls://a:***@[::1]:1'],
+  ['nats://user:secret@h', 'nats://user:***@h'],
+  ['nats://secret@h', 'nats://***@h'],
+  ['user:secret@h,tls://a:b@[::1]:1', 'user:***@h,tls://a:***@[::1]:1'],
   ['nats://user:se@cr:et/x@h', 'nats://***@h'],
   ['nats://user:s,ec,ret@h', 'nats://***@h'],
   ['nats://user:12,34@h', 'nats://***@h'],

@@ -4,9 +4,9 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {userInfo} from '#core/system-api/user-info.ts'
 import {formatUrl} from '#core/wire/server.ts'
 import type {Settings} from '../settings/settings.ts'
+import {userInfo} from './user-info.ts'
 
 /** The account of all clients of a server that has no accounts. */
 const GLOBAL_ACCOUNT = '$G'

@@ -1,19 +1,26 @@
 // Only a parser knows where a password ends, because it can contain commas and other signs.
-import {MASK, maskUnparsedUrl} from '#core/base/secrets.ts'
-import {formatMaskedUrl, parseServers} from './servers.ts'
+import {MASK, maskSecrets, maskUnparsedUrl} from '#core/base/secrets.ts'
+import {parseServers} from './servers.ts'
 
 /** The value of --server or of a proxy flag, or of their keys in a context, without secrets. */
 export const shownAddress = (setting: string, text: string): string =>
   setting.endsWith('proxy') ? shownUrl(text) : shownServers(text)
 
-/** A list of servers without passwords, tokens and queries. */
+/** The scheme ($1), `user:` ($2), and the rest of the login of a valid URL. */
+const LOGIN = /^(\s*(?:[a-z][a-z\d+.-]*:\/\/)?)([^:@]*:)?.*@/is
+
+/** A list of servers as it was written, without passwords, tokens and the queries of websockets. */
 export function shownServers(text: string): string {
   try {
-    const servers = parseServers(text, '')
-    return /[@?]/.test(text) ? servers.map(formatMaskedUrl).join() : text
+    parseServers(text, '')
   } catch {
     return maskUnparsedUrl(text)
   }
+  // In a valid list, each comma ends a URL.
+  return text
+    .split(',')
+    .map((url) => maskSecrets(url.replace(LOGIN, `$1$2${MASK}@`)))
+    .join()
 }
 
 /** The URL of a proxy or a download, without its password or token. */

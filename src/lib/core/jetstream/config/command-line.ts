@@ -17,10 +17,10 @@ type Settings<Options> = {
  * Names the command that creates the same configuration without prompts. Options that change nothing are
  * omitted.
  *
- * @param words what follows `nats`: `stream add ORDERS`
+ * @param command its `flags` are always included
  */
 export function equivalentCommand<Options extends object>(
-  words: string[],
+  command: {topic: string; names: string[]; flags?: string[]},
   options: Options,
   {build, durations, fields}: Settings<Options>,
 ): string {
@@ -42,8 +42,8 @@ export function equivalentCommand<Options extends object>(
         durations.includes(option) && isInteger(item) ? formatNanoseconds(item) : String(item)
       return [value].flat().flatMap((item) => [`--${option}`, text(item)])
     })
-  const [topic, verb, ...names] = words
-  const line = formatCommands([adviceCommand(topic!, verb!, names, ...flags, '--defaults')])
+  const allFlags = [...(command.flags ?? []), ...flags, '--defaults']
+  const line = formatCommands([adviceCommand(command.topic, 'add', command.names, ...allFlags)])
   return `Equivalent command:\n${line}`
 }
 

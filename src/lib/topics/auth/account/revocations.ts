@@ -2,10 +2,7 @@ import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {parseMilliseconds, parseTime} from '#core/base/units.ts'
 import {type FlagValues, numberFlag, repeatable} from '#core/flags/flags.ts'
-import {overlap} from '#core/message/subject.ts'
 import {dateTime} from '#core/output/human.ts'
-import {nameOf} from '../access/account.ts'
-import {listUndone} from '../access/sharing.ts'
 import type {AccountClaims, Claims} from '../jwt/claims.ts'
 import {findUserKey} from '../store/select.ts'
 import {type Account, ignoreBroken, listUsers, revokedUntil} from '../store/store.ts'
@@ -108,36 +105,6 @@ export function findEarliestIssue(account: Account, user: Claims): number {
     },
   )
 }
-
-/** The lists of revocations in two versions of an account: of its users, and of each export. */
-function pairRevokers(before: AccountClaims, after: AccountClaims) {
-  const exports = (before.exports ?? []).flatMap((old) => {
-    const ofType = (after.exports ?? []).filter(({type}) => type === old.type)
-    const same = ofType.find(({subject}) => subject === old.subject)
-    const successors = same ? [same] : ofType.filter(({subject}) => overlap(subject, old.subject))
-    return successors.map((current) => ({old, current}))
-  })
-  return [{old: before, current: after}, ...exports]
-}
-
-/** The keys of users and of importing accounts, or `*`, that `before` revokes and `after` does not. */
-export const listDroppedRevocations = (before: AccountClaims, after: AccountClaims): string[] =>
-  pairRevokers(before, after).flatMap(({old, current}) =>
-    listUndone(old.revocations, current.revocations),
-  )
-
-/** Adds to `after` what `listDroppedRevocations` lists. */
-export function restoreRevocations(before: AccountClaims, after: AccountClaims): void {
-  for (const {old, current} of pairRevokers(before, after)) {
-    for (const key of listUndone(old.revocations, current.revocations)) {
-      current.revocations = {...current.revocations, [key]: old.revocations![key]!}
-    }
-  }
-}
-
-/** `the revocation of user eve`, for keys from `listDroppedRevocations`. */
-export const describeRevocations = (account: Account, keys: string[]): string =>
-  `the revocation of ${keys.map((key) => (key === '*' ? 'all users' : nameOf(account, key))).join(', ')}`
 
 /** `user` is the name in the store; `until` is in seconds since 1970. */
 export function listRevocations(account: Account) {

@@ -10,7 +10,7 @@ import {
   describeRevocations,
   listDroppedRevocations,
   restoreRevocations,
-} from '../account/revocations.ts'
+} from '../access/revocations.ts'
 import {describeDifferences} from '../differences.ts'
 import type {AccountClaims, Claims} from '../jwt/claims.ts'
 import {readJwt, signJwt} from '../jwt/jwt.ts'

@@ -2,7 +2,7 @@
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
-import {describeRevocations, listDroppedRevocations} from '../account/revocations.ts'
+import {describeRevocations, listDroppedRevocations} from '../access/revocations.ts'
 import {descendsFrom} from '../store/lineage.ts'
 import type {Account} from '../store/store.ts'
 import {type Audience, listVersions} from './resolver.ts'

@@ -13,7 +13,6 @@ import {
   findUserRole,
   ignoreBroken,
   isRevoked,
-  isScoped,
   listAccounts,
   listUsers,
   type Operator,
@@ -221,8 +220,5 @@ export const storedUser = ({name, claims, jwt, account}: User, options: Options 
   name,
   key: storedKey(claims.sub, options),
   token:
-    (claims.nats.bearer_token || isScoped(claims) || findUserRole({claims, account})) &&
-    !options.secrets
-      ? MASK
-      : jwt,
+    (claims.nats.bearer_token || findUserRole({claims, account})) && !options.secrets ? MASK : jwt,
 })

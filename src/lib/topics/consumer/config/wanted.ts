@@ -59,11 +59,14 @@ export async function consumerFromFlags(
   // It is not given the defaults of the fields, which can be different in this stream or account.
   const build = (chosen: ConsumerOptions) =>
     applyOptions(defaultConsumerConfig(chosen), chosen, now)
-  const words = ['consumer', 'add', place.stream]
-  if (name) words.push(name)
-  if (options.ephemeral) words.push('--ephemeral')
-  if (options.pull) words.push('--pull')
-  const equivalentCommandLine = equivalentCommand(words, options, {build, durations: DURATIONS})
+  const command = {
+    topic: 'consumer',
+    names: name ? [place.stream, name] : [place.stream],
+    flags: (['ephemeral', 'pull'] as const)
+      .filter((flag) => options[flag])
+      .map((flag) => `--${flag}`),
+  }
+  const equivalentCommandLine = equivalentCommand(command, options, {build, durations: DURATIONS})
   return {config, equivalentCommandLine, assumesDefaults}
 }
 

@@ -6,6 +6,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {toJson} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
+import {userInfo} from '#core/connection/login/user-info.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {
   type AnswerFault,
@@ -26,7 +27,6 @@ import {
 import {fitToModel} from '#core/system-api/conform.ts'
 import {requestPagesById} from '#core/system-api/requests.ts'
 import {REQUEST_KINDS, type ServerQuestion} from '#core/system-api/servers.ts'
-import {userInfo} from '#core/system-api/user-info.ts'
 import {type ArchiveFile, withoutNames} from './archive-file.ts'
 import {type GatherSettings, type Scope, selectProfiles} from './gather-settings.ts'
 import {SubscriptionPages} from './subscription-pages.ts'

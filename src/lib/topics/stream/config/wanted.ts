@@ -51,7 +51,7 @@ export async function streamFromFlags(
   return {
     wanted: {config: build(options), open},
     equivalentCommandLine: asked
-      ? equivalentCommand(['stream', 'add', name], options, settings)
+      ? equivalentCommand({topic: 'stream', names: [name]}, options, settings)
       : undefined,
     defaultsNotice: assumesDefaults
       ? describeDefaults(describeFixed(unchangeableDefaults, ', and '))

@@ -90,12 +90,12 @@ describe('an invalid server', () => {
 
   test('is refused without showing its secrets', () => {
     expect(problem('nats://u:se/cret@h:1').message).toBe(
-      '--server: "nats://u:***@h:1" has a /, ? or # before its @',
+      '--server: "nats://***@h:1" has a /, ? or # before its @',
     )
     expect(problem('nats://u:%zz@h').message).toBe(
-      '--server: "nats://u:***@h" has an invalid % before its @',
+      '--server: "nats://***@h" has an invalid % before its @',
     )
-    expect(problem('u:secret@h:x').message).toBe('--server: "u:***@h:x" has no valid port')
+    expect(problem('u:secret@h:x').message).toBe('--server: "***@h:***" has no valid port')
   })
 
   test('is reported with its source', () => {

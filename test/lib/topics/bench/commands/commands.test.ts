@@ -36,6 +36,6 @@ test('the command line omits connection flags', () => {
   ]
   const tokens = [...readTokens(argv, flagTable({...globalFlags, ...kinds['js pub async'].flags}))]
   expect(commandLine('bench:js:pub:async', argv, tokens)).toBe(
-    "nats bench js pub async 'x y' --size 1k -H A:1",
+    "nats bench js pub async 'x y' --size 1k -H 'A:***'",
   )
 })
