@@ -241,6 +241,7 @@ describe('requests that can remove something', () => {
       'lib/core/jetstream/bucket/named-streams.ts',
       'lib/core/jetstream/change/save-stream.ts',
       'lib/core/jetstream/change/send.ts',
+      'lib/core/jetstream/change/source-starts.ts',
       'lib/core/jetstream/cluster/step-down.ts',
       'lib/core/jetstream/health/dead-letter-streams.ts',
       'lib/core/jetstream/health/progress/observe.ts',

@@ -8,9 +8,12 @@ import {startServer} from '#support/servers/server.ts'
 import type {ServerVersion} from '#support/servers/versions.ts'
 
 const page = readFileSync(join(ROOT, 'docs', 'guides', 'cookbook.md'), 'utf8')
-const [ADD, FINISH, ADD_TO_BUCKET, FINISH_BUCKET, REMOVE, COPY_KEYS] = readCodeBlocks(
+const [ADD, FINISH, REMOVE, COPY_KEYS] = readCodeBlocks(
   page.slice(page.indexOf('## Add a source')),
 ).map((lines) => lines.join('\n').replaceAll(' --context prod', ''))
+
+/** An edit then sends its sources as they are, so that the server skips messages. */
+const AS_GIVEN = {env: {NATS_COMPAT: 'go'}}
 
 const STREAMS = {
   stream: 'ALL',
@@ -60,7 +63,14 @@ async function prepare(version: ServerVersion, {stream, add, merge, prefix}: typ
 describe.each(['2.10', 'newest'] as const)('server %s', (version) => {
   test.each([
     ['stream', STREAMS, ADD, FINISH, 'us.>'],
-    ['bucket', BUCKETS, ADD_TO_BUCKET, FINISH_BUCKET, '$KV.ALL.US.>'],
+    [
+      'stream without the recipe',
+      STREAMS,
+      'nats stream edit ALL --source EU --source US -f',
+      '',
+      'us.>',
+    ],
+    ['bucket', BUCKETS, 'nats kv edit ALL --source US', '', '$KV.ALL.US.>'],
   ])('a %s gets each message once, also after restarts', async (_, kind, add, finish, copies) => {
     const all = await prepare(version, kind)
     await all.follow(add)
@@ -76,7 +86,7 @@ describe.each(['2.10', 'newest'] as const)('server %s', (version) => {
 
   test('a source without a copied message is removed and added again', async () => {
     const all = await prepare(version, STREAMS)
-    await all.nats.fails('stream edit ALL --source EU --source US --force', 0, 'may skip')
+    await all.nats.fails('stream edit ALL --source EU --source US --force', 0, 'may skip', AS_GIVEN)
     await all.follow(REMOVE)
     await all.follow(ADD)
     await all.expectMessages(18)
@@ -84,7 +94,7 @@ describe.each(['2.10', 'newest'] as const)('server %s', (version) => {
 
   test('a source with a copied message gets a filter', async () => {
     const all = await prepare(version, STREAMS)
-    await all.nats('stream edit ALL --source EU --source US --force')
+    await all.nats('stream edit ALL --source EU --source US --force', AS_GIVEN)
     await all.expectAfterNewMessage('first', 9)
 
     const withFilter = (line = '') => line.replace('"US"', '"US","filter_subject":"us.>"')
@@ -98,7 +108,7 @@ describe.each(['2.10', 'newest'] as const)('server %s', (version) => {
 
   test('the skipped keys of a bucket are imported', async () => {
     const all = await prepare(version, BUCKETS)
-    await all.nats.fails('kv edit ALL --source US', 0, 'may skip')
+    await all.nats.fails('kv edit ALL --source US', 0, 'may skip', AS_GIVEN)
     await all.expectAfterNewMessage('first', 9)
     await all.follow(COPY_KEYS)
     await all.expectMessages(19)

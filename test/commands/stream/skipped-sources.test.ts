@@ -1,12 +1,16 @@
 import {expect, test} from 'vitest'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
 const config = `authorization {users: [
   {user: all, password: p}
   {user: few, password: p, permissions: {publish: {deny: "$JS.API.STREAM.INFO.US"}}}
+  {user: creator, password: p, permissions: {publish: {deny: "$JS.API.STREAM.UPDATE.>"}}}
 ]}
 no_auth_user: all`
-const {nats} = await startServer({jetstream: true, config})
+const server = await startServer({jetstream: true, config})
+const {nats} = server
 
 const fill = (name: string) => [
   `stream add ${name} --subjects ${name} --defaults`,
@@ -31,21 +35,20 @@ async function findSkipped(line: string, stdin?: string) {
 }
 
 test.each([
-  ['stream edit USED --source US', 'US'],
-  ['stream edit USED --source US --source EMPTY', 'US'],
-  ['stream edit WHOLE --source US --max-msgs 5', 'US'],
   [`stream edit WHOLE ${PAST}`, 'US'],
   [`${ADD} --source EU ${PAST}`, 'US'],
-  [`${ADD} --source EU --source US --max-msgs 5`, 'EU, US'],
-  [`${ADD} --source EU --source US --max-bytes 200`, 'EU, US'],
-  [`${ADD} --source EU --source US --first-sequence 100`, 'EU, US'],
-  ['kv add NEW --source A --source C', 'KV_A, KV_C'],
-  ['kv edit C --source A --history 1', 'KV_A'],
+  ['stream edit USED --source US --minimal-requests', 'US'],
+  ['stream edit USED --source US --user few --password p', 'US'],
+  [`${ADD} --source EU --source US --first-sequence 100 --minimal-requests`, 'EU, US'],
 ])('%s warns of %s', async (line, names) => {
   expect(await findSkipped(line)).toBe(names)
 })
 
 test.each([
+  'stream edit USED --source US',
+  'stream edit WHOLE --source US --max-msgs 5',
+  `${ADD} --source EU --source US --max-msgs 5`,
+  'kv add NEW --source A --source C',
   'stream edit USED --source EMPTY',
   'stream edit USED --source MISSING',
   'stream edit USED --source LATER',
@@ -63,11 +66,86 @@ test.each([
   expect(await findSkipped(line)).toBeUndefined()
 })
 
-test('apply warns of updates and creations', async () => {
-  expect(await findSkipped('apply -f -', 'streams: [{name: USED, sources: [US]}]')).toBe('US')
-  expect(await findSkipped('apply -f -', 'buckets: [{name: N, sources: [A, C]}]')).toBe(
-    'KV_A, KV_C',
-  )
+const count = async (stream: string) => (await nats.json(`stream info ${stream}`)).state.messages
+const listUpdates = (stderr: string) => stderr.match(/>>> \$JS.API.STREAM.UPDATE.*/g) ?? []
+
+test('an existing stream is only warned if a start could copy messages twice', async () => {
+  await nats.each([
+    'stream add SWAP --source EU --first-sequence 5 --defaults',
+    'stream add QUEUE --source EU --first-sequence 5 --retention work --defaults',
+  ])
+  await expect.poll(() => count('QUEUE')).toBe(10)
+  expect(await findSkipped('stream edit SWAP --source US')).toBe('US')
+  expect(await findSkipped('stream edit QUEUE --source EU --source US')).toBe('US')
+  expect(await findSkipped('stream edit SWAP --source EU --source US')).toBeUndefined()
+})
+
+test.each([
+  ['ADDED', 'stream add ADDED --source EU --source US --first-sequence 100 --defaults'],
+  ['COPIED', 'stream copy EMPTY COPIED --subjects c --source EU --source US --first-sequence 100'],
+  ['APPLIED', 'apply -f - --yes', 'streams: [{name: APPLIED, sources: [EU, US], first_seq: 100}]'],
+])('%s copies all messages, and keeps no start', async (name, line, stdin?) => {
+  expect(await nats(line, {stdin})).toMatchObject({code: 0})
+  await expect.poll(() => count(name)).toBe(20)
+  expect((await nats.json(`stream info ${name}`)).config.sources).toEqual([
+    {name: 'EU'},
+    {name: 'US'},
+  ])
+  expect(await nats(line, {stdin})).toMatchObject({code: 0})
+})
+
+test.each([
+  'stream add SINGLE --source US --max-msgs 5 --defaults',
+  'stream add UNLIMITED --source EU --source US --defaults',
+])('%s needs no update', async (line) => {
+  const {code, stderr} = await nats(`${line} --trace`)
+  expect([code, listUpdates(stderr)]).toEqual([0, []])
+})
+
+test('a user who may not update a new stream is warned, and leaves no start', async () => {
+  const line = 'stream add FIXED --source EU --source US --max-msgs 5 --defaults'
+  await nats.fails(`${line} --user creator --password p`, 0, 'may skip')
+  expect((await nats.json('stream info FIXED')).config.sources).toEqual([
+    {name: 'EU'},
+    {name: 'US'},
+  ])
+})
+
+test.each([
+  ['SIGINT', 130, undefined],
+  ['SIGKILL', null, 1],
+] as const)('after %s, add can be repeated', async (signal, code, start) => {
+  const line = `kv add ${signal} --source A --source B`
+  // The command cannot finish while the proxy holds the response to the creation.
+  let release = () => {}
+  const proxy = await startProxy(server, (client, upstream) => {
+    upstream.pipe(client)
+    client.on('data', (data) => {
+      if (data.includes('STREAM.CREATE')) {
+        upstream.unpipe(client)
+        release = () => upstream.pipe(client)
+      }
+      upstream.write(data)
+    })
+  })
+  const running = nats.start(`${line} --server ${proxy.url} --timeout 1m`)
+  await until(async () => (await nats(`kv info ${signal}`)).code === 0)
+  running.kill(signal)
+  release()
+  expect((await running.done).code).toBe(code)
+
+  const {sources} = (await nats.json(`stream info KV_${signal}`)).config
+  expect(sources[0].opt_start_seq).toBe(start)
+  expect(await nats(line)).toMatchObject({code: 0})
+})
+
+test('a bucket refuses a mirror as its source', async () => {
+  await nats('kv add NEAR --mirror A')
+  await nats.fails('kv add FAR --source NEAR', 2, 'use its origin as the source: A')
+  await nats.fails('kv edit B --source NEAR', 2, 'bucket NEAR is a mirror')
+  const stdin = 'buckets: [{name: FAR, sources: [NEAR]}]'
+  await nats.fails('apply -f - --yes', 2, 'bucket NEAR is a mirror', {stdin})
+  expect((await nats('stream add FAR --source KV_NEAR --defaults')).code).toBe(0)
 })
 
 test('a user who may not read the origin is warned once, and the source is sent as given', async () => {

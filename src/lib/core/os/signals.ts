@@ -90,6 +90,20 @@ export class Interrupted extends CliError {
   }
 }
 
+/** Set during `finishBeforeInterrupt`. It never rejects. */
+let unfinishedWork: Promise<unknown> | undefined
+
+/**
+ * Waits for steps that must not end halfway. If a command does not handle signals, the first one
+ * interrupts it only afterwards.
+ */
+export function finishBeforeInterrupt<T>(work: Promise<T>): Promise<T> {
+  unfinishedWork = work.catch(() => {})
+  return work.finally(() => {
+    unfinishedWork = undefined
+  })
+}
+
 /** Handles the signals for one command. */
 export class Interruption {
   private readonly listeners = SIGNALS.map(
@@ -104,6 +118,8 @@ export class Interruption {
   private drainingSince: number | undefined
   private readonly drainController = new AbortController()
 
+  /** When a signal began to wait for `unfinishedWork`. */
+  private waitingSince?: number
   /** When the first signal interrupted the command. Draining does not count. */
   private interruptedAt?: number
   /** Set when the command reads `signal`. Only then does it get the grace phase. */
@@ -159,8 +175,20 @@ export class Interruption {
       this.forwardSignal(signal)
     } else if (signal === 'SIGTERM' && this.drainTimeout && !this.isInterrupted) {
       this.drainOrInterrupt()
+    } else if (unfinishedWork && !this.finishesByItself) {
+      this.interruptAfter(unfinishedWork, new Interrupted(signal))
     } else {
       this.interrupt(new Interrupted(signal))
+    }
+  }
+
+  /** A second signal does not wait. */
+  private interruptAfter(work: Promise<unknown>, interrupted: Interrupted): void {
+    if (this.waitingSince === undefined) {
+      this.waitingSince = performance.now()
+      void work.then(() => this.interrupt(interrupted))
+    } else if (performance.now() - this.waitingSince >= REPEATED_SIGNAL_MS) {
+      this.interrupt(interrupted)
     }
   }
 

@@ -34,6 +34,14 @@ function isHarmlessInBucket({field, old, new: wantedValue}: Difference): boolean
   return ['deny_delete', 'allow_direct', 'duplicate_window'].includes(field)
 }
 
+/** A command that was killed can leave this start behind (source-starts.ts). */
+const withoutStartAtOne = (config: StreamConfig): StreamConfig => ({
+  ...config,
+  sources: config.sources?.map((source) =>
+    source.opt_start_seq === 1 ? {...source, opt_start_seq: undefined} : source,
+  ),
+})
+
 /**
  * Compares a new stream with the one that has its name.
  *
@@ -57,7 +65,7 @@ export async function checkSameStream(
   // Without a duplicate window in the request, the limits of the server choose one.
   const isIgnored = (one: Difference) =>
     bucket ? isHarmlessInBucket(one) : one.field === 'duplicate_window' && !config.duplicate_window
-  const all = listDifferences(before, config, fields)
+  const all = listDifferences(withoutStartAtOne(before), withoutStartAtOne(config), fields)
   const relevant = all.filter((one) => !isIgnored(one))
   if (relevant.length === 0 && !isKnownToDiffer) return
 

@@ -55,9 +55,17 @@ export async function createStream(
   wanted: WantedStream,
   announcement: Announcement,
 ): Promise<{info: StreamInfo; isExisting: boolean}> {
+  checkName('stream', wanted.config.name)
+  const create = (one: WantedStream) => createAsGiven(api, one, announcement)
+  if (isZero(wanted.config.sources)) return create(wanted)
+
+  const {sendWithSourceStarts} = await import('./source-starts.ts')
+  return sendWithSourceStarts(api, wanted, undefined, announcement, create)
+}
+
+async function createAsGiven(api: JetStreamApi, wanted: WantedStream, announcement: Announcement) {
   const {config} = wanted
   const fields = getFields(wanted)
-  checkName('stream', config.name)
   const requiredFeatures = listRequiredFeatures(config, fields)
   await checkFeatures(api, requiredFeatures)
 
@@ -216,9 +224,22 @@ export async function updateStream(
   wanted: WantedStream,
   announcement: Announcement,
 ): Promise<StreamInfo> {
+  checkFirstSequence(before, wanted.config)
+  const update = (one: WantedStream) => updateAsGiven(api, before, one, announcement)
+  if (isZero(wanted.config.sources)) return (await update(wanted)).info
+
+  const {sendWithSourceStarts} = await import('./source-starts.ts')
+  return (await sendWithSourceStarts(api, wanted, before, announcement, update)).info
+}
+
+async function updateAsGiven(
+  api: JetStreamApi,
+  before: StreamConfig,
+  wanted: WantedStream,
+  announcement: Announcement,
+): Promise<{info: StreamInfo}> {
   const {config} = wanted
   const fields = getFields(wanted)
-  checkFirstSequence(before, config)
   const requiredFeatures = listRequiredFeatures(config, fields, before)
   await checkFeatures(api, requiredFeatures)
   const send = (one: StreamConfig) => sendStreamUpdate(api, toUpdatedConfig(one), announcement)
@@ -244,7 +265,7 @@ export async function updateStream(
   )
   if (error) throw error
   warnOfIgnoredValues(formatTitle(wanted), outcome, api.reporter)
-  return info
+  return {info}
 }
 
 const MAX_SUBJECT_UPDATES = 5
