@@ -4,6 +4,9 @@ import {writeFileSync} from 'node:fs'
 import type {Socket} from 'node:net'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {emptyContext} from '#core/connection/context-store/context.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {exportSettings} from '#core/connection/variables.ts'
 import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {startProxy} from '#support/proxies/proxy.ts'
@@ -79,6 +82,16 @@ describe('a context that is only selected', async () => {
     expect(sent() + stdout).not.toContain(SECRET)
   })
 
+  test("keeps it from another host that a worker's program names", async () => {
+    const {url, sent} = await record(open)
+    const context = {...emptyContext, url: 'prod.invalid', user: 'app', password: SECRET}
+    const saved = {name: 'prod', path: '', context, isOnlySelected: true} as const
+    const env = await exportSettings(resolveSettings({}, {}, saved), saved)
+    expect(env.NATS_PASSWORD).toBe(SECRET)
+    expect((await run(`pub a b --server ${url}`, {env})).stderr).toContain(NOTICE)
+    expect(sent()).not.toContain(SECRET)
+  })
+
   test('says why in `context explain`', async () => {
     const {stdout} = await run(`context explain --server ${open.url}`)
     expect(stdout).toContain('the login of context "prod": it is for other hosts')
@@ -125,9 +138,7 @@ describe('a context that is only selected', async () => {
       for (const line of ['stream rm ORDERS --force', 'stream ls', 'rtt 1']) {
         const {code, stderr} = await run(`${line} --server ${url}`)
         expect([code, stderr]).toEqual([2, expect.stringContaining('is in account "OPEN"')])
-        expect(stderr).toContain(
-          `--context prod --server ${url}; to go on without it, add --no-context`,
-        )
+        expect(stderr).toContain(`add --no-context; to send it, use --context prod --server ${url}`)
       }
 
       expect((await run(`stream ls --names --no-context --server ${url}`)).stdout).toBe('ORDERS\n')
@@ -169,8 +180,15 @@ test('a connection that began with TLS reconnects only with TLS', async () => {
   const env = {SSL_CERT_FILE: authority.ca}
   const running = nats.start(`sub a --server ${url} ${PASSWORD}`, {env})
   await running.waitFor('stderr', /Subscribing/)
+  const shell = nats.start(`shell --server ${url} ${PASSWORD}`, {env})
+  shell.write('pub b 1\n')
+  await shell.waitFor('stderr', /Published/)
+
   target.port = plain.port
-  clients[0]!.destroy()
+  for (const client of clients) client.destroy()
+  await shell.waitFor('stderr', /Disconnected/)
+  shell.write('pub b 2\n')
+  await shell.waitFor('stderr', /error: .*does not support TLS/)
   await running.waitFor('stderr', /does not support TLS; this connection began with TLS/)
   expect(sent()).not.toContain(SECRET)
 

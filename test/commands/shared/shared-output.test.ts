@@ -1,6 +1,6 @@
 // What people pass on to others, or leave on a disk, does not reveal logins.
 import {randomUUID} from 'node:crypto'
-import {chmodSync, mkdirSync, readdirSync, readFileSync, statSync} from 'node:fs'
+import {chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {startOperator} from '#support/fixtures/auth-operator.ts'
@@ -46,6 +46,14 @@ test.each([
   expect(stdout).toContain(':***')
 })
 
+test('a report omits the secrets of an older result', async () => {
+  const cwd = temporaryFolder()
+  const {stdout} = await server.nats('bench pub a --msgs 5 --header A:value --json')
+  writeFileSync(join(cwd, 'old.json'), stdout.replaceAll('A:***', `A:${SECRET}`))
+  expect((await nats('bench compare old.json --html r.html', {cwd})).code).toBe(0)
+  expect(readFileSync(join(cwd, 'r.html'), 'utf8')).not.toContain(SECRET)
+})
+
 test('a benchmark still sends the values of its headers', async () => {
   const inbox = await (await connectTo(server.url)).listen('headers')
   await server.nats('bench pub headers --msgs 1 --repeat 2 --header A:value')
@@ -58,6 +66,8 @@ test.each([
   `context add a --server nats://app:one,${SECRET},three@127.0.0.1:1`,
   `rtt --server nats://app:1,${SECRET},three@127.0.0.1:1`,
   `rtt --server 127.0.0.1:1 --http-proxy socks5://app:one,${SECRET},three@127.0.0.1:1`,
+  `rtt --server app:one,${SECRET},three@127.0.0.1:1`,
+  `server ls --monitor http://app:${SECRET},two@127.0.0.1:1`,
   `context ls nats://app:one,${SECRET},three@127.0.0.1:1`,
 ])('a password with commas is masked: %s', async (line) => {
   const lines = [line, 'context info a', 'context info a --json', 'context explain a', 'context ls']

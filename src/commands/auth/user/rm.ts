@@ -39,7 +39,7 @@ export default class AuthUserRm extends AccountCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove a user'
   static override description =
-    'Existing credentials stay valid until they expire or are revoked. --revoke revokes them, also if they are dated up to a day ahead; push the account afterwards with `nats auth account push`. With --revoke, NAME can be a public key, also of a user without stored files; that key can get new credentials at once.'
+    'Existing credentials stay valid until they expire or are revoked. --revoke revokes them, also if they are dated up to a day ahead; push the account afterwards with `nats auth account push`. With --revoke, NAME can be a public key, also of a user without stored files; only credentials that were issued until now are then revoked.'
   static override aliases = ['auth:user:remove', 'auth:user:delete']
   static override examples = examples('alice SHOP --revoke --force')
   static override args = userArgs

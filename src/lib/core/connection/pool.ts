@@ -18,6 +18,8 @@ const ifOpened = ({connection}: Pooled) => connection.catch(() => undefined)
 export class ConnectionPool {
   private readonly pooled = new Map<string, Pooled>()
   private readonly idle: ConnectionEvents
+  /** One object for equal servers, by which `Session` remembers that they use TLS. */
+  private readonly servers = new Map<string, Settings['server']>()
 
   /** @param idle receives the events of connections that no command uses */
   constructor(idle: ConnectionEvents) {
@@ -42,12 +44,18 @@ export class ConnectionPool {
       await closeConnection(connection)
     }
 
+    const serverKey = JSON.stringify(settings.server)
+    const server = this.servers.get(serverKey) ?? settings.server
+    this.servers.set(serverKey, server)
     const pooled: Pooled = {
       events,
-      connection: openConnection(settings, {
-        reporter: forwardTo((notice) => pooled.events.reporter.report(notice)),
-        lost: (error) => pooled.events.lost?.(error),
-      }),
+      connection: openConnection(
+        {...settings, server},
+        {
+          reporter: forwardTo((notice) => pooled.events.reporter.report(notice)),
+          lost: (error) => pooled.events.lost?.(error),
+        },
+      ),
     }
     this.pooled.set(key, pooled)
     pooled.connection.catch(() => this.pooled.delete(key))

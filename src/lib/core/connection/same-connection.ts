@@ -62,7 +62,7 @@ function findOverrulingVariables(flags: Given): Given {
     // The command cannot connect with these settings.
     return {}
   }
-  if (!saved) return {}
+  if (!saved && !flags['no-context']) return {}
 
   const {pair, key} = chooseLoginMethod(settings)
   const isUsed = (name: string) => {
@@ -79,7 +79,7 @@ function findOverrulingVariables(flags: Given): Given {
     const value = process.env[variable]!
     const isSecret = !isAddress(name) && maskValue(name, value, {password: pair}) !== value
     given[name] = isSecret ? `env://${variable}` : value
-    differs ||= value !== saved.context[textSettings[name].key]
+    differs ||= value !== saved?.context[textSettings[name].key]
   }
   return differs ? given : {}
 }
@@ -161,5 +161,6 @@ export function addConnectionFlags(text: string, given: Given, indent: number): 
 
   const flags = shellLine`${selectConnectionFlags(others)}`
   if (flags === '' || text.includes(flags)) return withDomain
-  return `${withDomain}\n${' '.repeat(indent)}to reach the same server, add ${flags}`
+  const where = advice.includes(' -- ') ? ' before --' : ''
+  return `${withDomain}\n${' '.repeat(indent)}to reach the same server, add ${flags}${where}`
 }

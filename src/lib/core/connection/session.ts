@@ -27,6 +27,7 @@ import {
 import type {FailedAttempt} from './failure.ts'
 import {openTextSecrets} from './login/secrets.ts'
 import type {Prepared} from './prepare.ts'
+import type {Settings} from './settings/settings.ts'
 
 export type ConnectionEvents = {
   /** Gets lines for the user: disconnected, reconnected, not permitted, … */
@@ -54,6 +55,9 @@ export type SessionOptions = {
 const HTTP_HINT_MS = 300
 /** An error from the server is the reason for a disconnect that follows within this time. */
 const REASON_MS = 1000
+
+/** Servers that have asked for TLS. A new connection that replaces a lost one requires it too. */
+const encryptedServers = new WeakSet<Settings['server']>()
 
 /** What has gone wrong on a connection. It is kept during the outage, until the next login. */
 type Problems = {
@@ -84,6 +88,7 @@ export class Session implements Dialer, Watcher {
   constructor(prepared: Prepared, events: ConnectionEvents, options: SessionOptions) {
     const {settings, tls} = prepared
     const timeout = settings.timeout.value
+    if (encryptedServers.has(settings.server)) tls.required = true
     this.prepared = prepared
     this.events = events
     this.options = options
@@ -196,7 +201,11 @@ export class Session implements Dialer, Watcher {
     clearTimeout(this.httpHintTimer)
     this.wasConnected = true
     // Otherwise, anybody who can interrupt the connection could ask for the login in plain text.
-    if (getTransport(this.client.connection)?.encrypted) this.prepared.tls.required = true
+    const {tls, settings} = this.prepared
+    if (!tls.required && getTransport(this.client.connection)?.encrypted) {
+      tls.required = true
+      encryptedServers.add(settings.server)
+    }
     const {hungForMs = 0} = this.problems
     this.problems = {}
 

@@ -20,10 +20,12 @@ export function findInjectedOption(written: string[], filled: string[]): string 
     .findIndex(
       (arg, i) => arg.startsWith('-') && !written[i]!.startsWith('-') && !NEGATIVE_NUMBER.test(arg),
     )
-  return index < 0 ? undefined : `argument ${index + 1} would begin with a dash, like an option`
+  return index < 0
+    ? undefined
+    : `argument ${index + 1} would begin with a dash, which is allowed only after --`
 }
 
-const SHELL = /(?:^|[/\\])((?:a|ba|c|da|fi|k|mk|tc|z)?sh|cmd|powershell|pwsh)(?:\.exe)?$/i
+const SHELL = /(?:^|[/\\])((?:a|r?ba|c|da|fi|k|mk|tc|z)?sh|cmd|powershell|pwsh)(?:\.exe)?$/i
 
 /** The arguments that a shell runs as code. It may follow another program, such as `env` or `sudo`. */
 function findScript(argv: string[]): string[] {
@@ -58,8 +60,7 @@ export function checkShellScript(
   if (!action) return
 
   const problem = `${flag}: with ${action} in the script of a shell, the sender of a message can run commands`
-  const hint =
-    'read the subject from the variable NATS_REQUEST_SUBJECT, and the body from stdin; in sh, the template can also be an argument after the script'
+  const hint = `read the subject from NATS_REQUEST_SUBJECT and the body from stdin, or pass an argument: sh -c 'echo "$1"' -- ${action}`
   if (!followsGoClient()) throw new UsageError(problem, hint)
   reporter.warn(`${problem}; ${hint}`)
 }

@@ -65,7 +65,7 @@ const declaredFlags = {
   }),
   translate: textFlag(
     'COMMAND',
-    'Pass each body through a program (no shell); {{Subject}} in its arguments is the subject',
+    'Pass each body through a program (no shell); the subject is {{Subject}} in its arguments, and NATS_REQUEST_SUBJECT',
   ),
   dump: textFlag(
     'DIRECTORY',

@@ -43,6 +43,6 @@ export async function openWithoutLogin(
     : 'may be in another account; the server does not say which'
   throw new UsageError(
     `without the login of context ${quote(context)}, this connection ${place}`,
-    `to send the login, use ${sendLogin}; to go on without it, add --no-context`,
+    `to go on without a login, add --no-context; to send it, use ${sendLogin}`,
   )
 }

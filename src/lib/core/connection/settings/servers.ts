@@ -4,8 +4,8 @@ import {MASK, maskUnparsedUrl} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
 import {formatUrl, isWebSocket, type Server} from '#core/wire/server.ts'
 
-/** A URL without a login, and then an @ before the next URL begins: `nats://user:12,34@host`. */
-const COMMA_IN_LOGIN = /:\/\/[^@,/]*,[^@/]*@/
+/** A URL without a login, and then an @ before the next URL: `nats://user:12,34@host`, `user:a,b@host`. */
+const COMMA_IN_LOGIN = /(:\/\/[^@,/]*|^[^@,/:[]*:\d*[^\d@,/:][^@,/]*),[^@/]*@/
 
 const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}
 
@@ -16,14 +16,7 @@ const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}
  * @param where the source in errors, which never show the part before an `@`
  */
 export function parseServers(text: string, where: string): Server[] {
-  // The parts of such a password would be looked up and printed as hosts.
-  if (COMMA_IN_LOGIN.test(text)) {
-    throw new UsageError(
-      `${where}: ${quote(maskUnparsedUrl(text))} has a comma before its @`,
-      'write a comma as %2C in a password, and begin each URL of a list with its scheme',
-    )
-  }
-
+  refuseCommaInLogin(text, where)
   const servers = text
     .split(',')
     .map((part) => part.trim())
@@ -36,6 +29,15 @@ export function parseServers(text: string, where: string): Server[] {
     )
   }
   return servers
+}
+
+/** The parts of such a password would be looked up and printed as hosts. */
+export function refuseCommaInLogin(list: string, where: string): void {
+  if (!COMMA_IN_LOGIN.test(list)) return
+  throw new UsageError(
+    `${where}: ${quote(maskUnparsedUrl(list))} has a comma before its @`,
+    'write a comma as %2C in a password, and begin each URL of a list with its scheme',
+  )
 }
 
 /** The servers of a context whose URL is overruled. An invalid URL is then no error. */

@@ -6,6 +6,7 @@ import {parseMilliseconds} from '#core/base/units.ts'
 import type {Server} from '#core/wire/server.ts'
 import {isSameHost} from '#core/wire/server.ts'
 import {readExecSession} from '../context-store/exec.ts'
+import {KEPT_CONTEXT_VARIABLE} from '../context-store/store.ts'
 import {parseServers, parseUnusedServers} from './servers.ts'
 
 /**
@@ -182,9 +183,16 @@ export function withholdLogin(settings: Settings, saved?: NamedContext): Setting
 
   const listed = parseUnusedServers(String(url))
   const isListed = ({host}: Server) => listed.some((one) => isSameHost(one.host, host))
-  const secrets = (['password', 'token', 'jwt'] as const).filter(
-    (name) => settings[name]?.source.from === 'context' && !(name === 'jwt' && seed),
-  )
+  // A program that `nats` runs gets the login of the context in variables.
+  const isOfContext = ({source, value}: Setting, key: string) =>
+    source.from === 'context' ||
+    (source.from === 'environment' &&
+      process.env[KEPT_CONTEXT_VARIABLE] &&
+      value === saved.context[key])
+  const secrets = (['password', 'token', 'jwt'] as const).filter((name) => {
+    const setting = name === 'jwt' && seed ? undefined : settings[name]
+    return setting && isOfContext(setting, textSettings[name].key)
+  })
   if (secrets.length === 0 || server.value.every(isListed)) return settings
 
   const rest = {...settings}

@@ -1,5 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
+import {refuseCommaInLogin} from '#core/connection/settings/servers.ts'
 
 const USUAL_PORT = '8222'
 
@@ -9,6 +10,7 @@ const USUAL_PORT = '8222'
  * @throws UsageError for anything but an HTTP or HTTPS address
  */
 export function parseAddresses(values: string[]): URL[] {
+  for (const value of values) refuseCommaInLogin(value, '--monitor')
   const urls = values.flatMap((value) => value.split(',')).map((text) => parseAddress(text.trim()))
   return [...new Map(urls.map((url) => [showAddress(url), url])).values()]
 }

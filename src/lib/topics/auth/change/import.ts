@@ -96,7 +96,7 @@ export function planAccountPull(operator: Operator, pulled: Imported): PlannedIm
   return {
     ...planAccountImport(operator, signed),
     edit: {before, after: {...stored, ...signed}},
-    warning: `kept ${revocations}, which the servers lack; push the account, or undo it: ${shellLine`nats auth account edit ${name} --rm-revocation USER`}`,
+    warning: `kept ${revocations}, which the servers lack; the next push sends it. If somebody has removed it on purpose, run: ${shellLine`nats auth account edit ${name} --rm-revocation ${dropped[0]!}`}`,
   }
 }
 

@@ -22,7 +22,7 @@ export async function refuseDroppedRevocations(audience: Audience, account: Acco
     `the push would undo ${describeRevocations(account, dropped)} in account ${name}; nothing was sent`,
     {
       exitCode: ExitCode.Conflict,
-      hint: `get the servers' version with \`${pull}\`, and repeat your edit; to undo a revocation on purpose, then run \`${lift}\``,
+      hint: `get the servers' version with \`${pull}\`, and repeat your edit; to let a user in again on purpose, then run \`${lift}\``,
     },
   )
 }

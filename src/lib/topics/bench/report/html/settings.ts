@@ -1,5 +1,6 @@
+import {maskSecrets} from '#core/base/secrets.ts'
 import {bytes, formatNumber} from '#core/output/human.ts'
-import {describeSettings} from '../../plan/plan.ts'
+import {describeSettings, maskHeader} from '../../plan/plan.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 import {html, type Markup} from './markup.ts'
 
@@ -13,9 +14,15 @@ function formatSetting(name: string, value: unknown): string {
   return name === 'max-bytes' ? bytes(value) : formatNumber(value)
 }
 
-export const listSettings = ({plan, command}: BenchmarkResult): Settings =>
+/** The command line of an older result can have secrets. */
+function showCommand({plan, command}: BenchmarkResult): string | undefined {
+  const hasHeaderValues = plan.headers?.some((header) => header !== maskHeader(header))
+  return hasHeaderValues ? undefined : command && maskSecrets(command)
+}
+
+export const listSettings = (result: BenchmarkResult): Settings =>
   new Map(
-    Object.entries<unknown>({...describeSettings(plan), [COMMAND]: command})
+    Object.entries<unknown>({...describeSettings(result.plan), [COMMAND]: showCommand(result)})
       .filter(([, value]) => value !== undefined && value !== false)
       .map(([name, value]) => [name, formatSetting(name, value)]),
   )

@@ -1,4 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {quoteForShell} from '#core/base/text.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {streamSettings} from '#core/jetstream/api/streams.ts'
 import {covers} from '#core/message/subject.ts'
@@ -76,7 +77,10 @@ function describeForbiddenSubject(
   {subjects: allowed}: AgentLimits,
 ): string | undefined {
   const outside = subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
-  return outside && `its --subjects ${allowed.join(', ')} do not include ${outside}`
+  if (!outside) return undefined
+  return allowed === DEFAULT_ACCESS.subjects
+    ? `it allows only bench.> and the default stream and buckets; start it with --subjects ${quoteForShell(outside)}`
+    : `its --subjects ${allowed.join(', ')} do not include ${outside}`
 }
 
 /**
