@@ -11,7 +11,8 @@ export const MAX_UINT64: Integer = 18446744073709551615n
 
 export function toInteger(value: bigint): Integer {
   const number = Number(value)
-  return String(number) === String(value) ? number : value
+  // Above 2^53, a number can be printed with these digits although it has another value.
+  return String(number) === String(value) && BigInt(number) === value ? number : value
 }
 
 /** Parses decimal digits with an optional minus sign. */

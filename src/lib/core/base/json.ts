@@ -102,7 +102,7 @@ export function parsePlainJson(text: string, lifetime?: Lifetime): unknown {
  * @throws SyntaxError for invalid JSON
  */
 export function parseJson(text: string, lifetime?: Lifetime): unknown {
-  const isExact = (digits: string) => String(Number(digits)) === digits
+  const isExact = (digits: string) => typeof parseInteger(digits) === 'number'
   if (!hasLongNumber(text) || text.match(LONG_NUMBERS)!.every(isExact)) {
     return parsePlainJson(text, lifetime)
   }
