@@ -180,15 +180,16 @@ test('a connection that began with TLS reconnects only with TLS', async () => {
   const env = {SSL_CERT_FILE: authority.ca}
   const running = nats.start(`sub a --server ${url} ${PASSWORD}`, {env})
   await running.waitFor('stderr', /Subscribing/)
-  const shell = nats.start(`shell --server ${url} ${PASSWORD}`, {env})
-  shell.write('pub b 1\n')
-  await shell.waitFor('stderr', /Published/)
+  const shell = nats.inTerminal(`shell --server ${url} ${PASSWORD}`, {env, cols: 200})
+  await shell.waitFor('stdout', />/)
+  shell.write('pub b 1\r')
+  await shell.waitFor('stdout', /Published.*>/s)
 
   target.port = plain.port
   for (const client of clients) client.destroy()
-  await shell.waitFor('stderr', /Disconnected/)
-  shell.write('pub b 2\n')
-  await shell.waitFor('stderr', /error: .*does not support TLS/)
+  await shell.waitFor('stdout', /Disconnected/)
+  shell.write('pub b 2\r')
+  await shell.waitFor('stdout', /error:.*does not support TLS/)
   await running.waitFor('stderr', /does not support TLS; this connection began with TLS/)
   expect(sent()).not.toContain(SECRET)
 
