@@ -39,5 +39,11 @@ export const CONCURRENCY = {
  */
 export const MAX_LISTED_CONSUMERS = 4096
 
+/**
+ * How many entries a page of a list shares with the one before. When entries are removed between two
+ * requests, later ones move to the earlier page, which has been read.
+ */
+export const getPageOverlap = (pageSize: number): number => Math.min(128, Math.floor(pageSize / 8))
+
 /** Bytes of messages that are requested at the same time; well below `max_pending`, also in base64. */
 export const MAX_REQUESTED_BYTES = 16 * 1024 * 1024

@@ -30,7 +30,7 @@ import {
 import {Census} from './census.ts'
 import {DetailReader} from './details.ts'
 import {chooseHeaders, explainSilence, readResponse} from './large.ts'
-import {isFirstPage, type PageOptions, planNextPage} from './paging.ts'
+import {createRepeatFilter, isFirstPage, type PageOptions, planNextPage} from './paging.ts'
 import {requestById, requestByName, requestPagesById} from './requests.ts'
 import {
   getRequestSubject,
@@ -89,8 +89,10 @@ export class LiveServers implements Servers {
     if (question.server) return this.askOne(question.server, prepared, read)
 
     const details = DetailReader.createIfNeeded(this.nc, prepared, this.tooLargeEntries)
-    if (details) return this.askWithDetails(details, read)
-    return new Broadcast(this.nc, this.timeout, prepared).run((answer) => read(answer))
+    const withoutRepeats = createRepeatFilter(prepared)
+    const readNew = (answer: ServerResponse) => read(withoutRepeats(answer))
+    if (details) return this.askWithDetails(details, readNew)
+    return new Broadcast(this.nc, this.timeout, prepared).run(readNew)
   }
 
   /**

@@ -1,11 +1,15 @@
 import {integerOrZero} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
+import {parseJson, toJson} from '#core/base/json.ts'
+import {getPageOverlap} from '#core/base/limits.ts'
 import {formatNumber} from '#core/output/human.ts'
+import type {ServerResponse} from './answer.ts'
+import {type AnswerFault, isFault} from './answer.ts'
 import {type KindFacts, REQUEST_KINDS, type ServerQuestion} from './servers.ts'
 
 /**
- * The options that select a part of a list. The first request has none, and later pages have
- * `offset`. Only the repeated request for the whole list has `limit`.
+ * The options that select a part of a list. The first request has none, and later pages have both.
+ * The repeated request for the whole list has only `limit`.
  */
 export type PageOptions = {offset?: number; limit?: number}
 
@@ -44,7 +48,7 @@ export function planNextPage(question: ServerQuestion, data: Json, page: PageOpt
   if (entries.length === 0) return {isUsed: page.offset === undefined}
 
   // This is the response to the request for the whole list.
-  if (page.limit !== undefined) {
+  if (page.limit !== undefined && page.offset === undefined) {
     if (entries.length < page.limit) return {isUsed: true}
     return {isUsed: true, problem: `its list ends after ${formatNumber(page.limit)} entries`}
   }
@@ -63,7 +67,47 @@ export function planNextPage(question: ServerQuestion, data: Json, page: PageOpt
   const isUnsorted =
     kind === 'SUBSZ' || isReordered || (kind === 'JSZ' && isFirstPage(page) && !isSorted(entries))
   if (isUnsorted) return {isUsed: false, next: {limit: MAX_ENTRIES}}
-  return {isUsed: true, next: {offset: end}}
+
+  // The limit leaves as many new entries as the first page had.
+  const overlap = getPageOverlap(entries.length)
+  const limit = page.limit ?? entries.length + overlap
+  return {isUsed: true, next: {offset: end - overlap, limit}}
+}
+
+/** The field that identifies an entry of a list whose pages overlap. */
+const ID_FIELDS: {[kind: string]: string} = {CONNZ: 'cid', JSZ: 'id'}
+
+/** Returns a function that removes from a page the entries that its server has sent before. */
+export function createRepeatFilter({kind}: ServerQuestion) {
+  const {list}: KindFacts = REQUEST_KINDS[kind]
+  const idField = ID_FIELDS[kind]
+  const seenByServer = new Map<string, Set<unknown>>()
+
+  return <Answer extends ServerResponse | AnswerFault>(answer: Answer): Answer => {
+    if (isFault(answer)) return answer
+    const entries = list && answer.data[list]
+    if (!idField || !Array.isArray(entries)) return answer
+
+    const seen = seenByServer.get(answer.server.id) ?? new Set()
+    seenByServer.set(answer.server.id, seen)
+    const fresh = entries.filter((entry) => !seen.has(entry?.[idField]))
+    for (const entry of fresh) seen.add(entry?.[idField])
+    const repeated = entries.length - fresh.length
+    if (repeated === 0) return answer
+
+    const position = kind === 'CONNZ' && {
+      num_connections: fresh.length,
+      offset: Number(answer.data.offset) + repeated,
+    }
+    const data = {...answer.data, ...position, [list!]: fresh}
+    return {
+      ...answer,
+      data,
+      get text() {
+        return toJson({...(parseJson(answer.text) as Json), data})
+      },
+    }
+  }
 }
 
 /** A request for one account or connection lists only that one, whatever the total is. */

@@ -25,7 +25,7 @@ import {
 import {fitToModel} from './conform.ts'
 import {DetailReader} from './details.ts'
 import {chooseHeaders, explainSilence, readResponse} from './large.ts'
-import {type PageOptions, planNextPage} from './paging.ts'
+import {createRepeatFilter, type PageOptions, planNextPage} from './paging.ts'
 import {getRequestSubject, type ServerQuestion, withSelection} from './servers.ts'
 
 /**
@@ -48,6 +48,8 @@ export async function* requestPagesById(
   const details = DetailReader.createIfNeeded(nc, question, tooLargeEntries)
   const {options} = details?.outlineQuestion ?? question
 
+  const withoutRepeats = createRepeatFilter(question)
+
   for (let page: PageOptions | undefined = {}; page; ) {
     const answer = await ask({...options, ...page})
     if (isFault(answer)) {
@@ -62,7 +64,7 @@ export async function* requestPagesById(
     const {isUsed, next, problem} = planNextPage(question, answer.data, page)
     if (isUsed) {
       const withDetails = details ? await details.fetchDetails(answer, page, ask) : answer
-      yield withDetails
+      yield withoutRepeats(withDetails)
       if (isFault(withDetails)) return
     }
     if (problem) yield {server: server.name, problem}

@@ -50,5 +50,5 @@ test('an election is no lost quorum', () => {
 test('connections in a changing order are requested at once', () => {
   const plan = (sort?: string) =>
     planNextPage({kind: 'CONNZ', options: {sort}}, {connections: [{}], total: 2}, {}).next
-  expect([plan(), plan('idle')]).toEqual([{offset: 1}, {limit: 100_000}])
+  expect([plan(), plan('idle')]).toEqual([{offset: 1, limit: 1}, {limit: 100_000}])
 })

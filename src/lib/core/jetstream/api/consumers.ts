@@ -3,7 +3,7 @@
 // A listing has the names of the consumers that cannot be reached in `missing`. Some of these are
 // also among its items, with only their configuration. Such an item is called offline.
 
-import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
+import {createLimiter, forEachConcurrently, type Limiter} from '#core/base/concurrent.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '#core/base/limits.ts'
@@ -14,7 +14,13 @@ import type {ClusterInfo} from './cluster.ts'
 import {probeCluster, seemsClustered} from './clustered.ts'
 import {checkName} from './name.ts'
 import {isOnline, markOffline, type Offline} from './offline.ts'
-import {checkComplete, describeMissing, type Listing, listUnreachable} from './pages.ts'
+import {
+  checkComplete,
+  describeMissing,
+  type Listing,
+  listUnreachable,
+  withoutDeleted,
+} from './pages.ts'
 import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.ts'
 import {checkExists, type StreamInfo} from './streams.ts'
 
@@ -113,7 +119,9 @@ export async function listReachableConsumers(
   api: JetStreamApi,
   stream: string,
 ): Promise<Listing<ListedConsumer>> {
-  const listing = await api.list<Json>(`CONSUMER.LIST.${stream}`, 'consumers')
+  const listed = await api.list<Json>(`CONSUMER.LIST.${stream}`, 'consumers')
+  const mayLackSome = listed.missing.length > 0 || listed.isPaged
+  const listing = mayLackSome ? await completeListing(api, stream, listed) : listed
   // Clusters return an empty list for a stream that does not exist.
   if (listing.items.length + listing.missing.length === 0) await checkExists(api, stream)
 
@@ -126,6 +134,47 @@ export async function listReachableConsumers(
     return isListedAsOffline ? markOffline(item) : item
   })
   return {...listing, items: items.sort((a, b) => (a.name < b.name ? -1 : 1))}
+}
+
+/** A consumer that has not answered a listing gets this long to answer by itself. */
+const SECOND_REQUEST_MS = 1000
+
+/**
+ * Asks singly for the consumers that a listing lacks. A cluster does not sort those that were
+ * created without a name, so its pages omit some. And it reports one as missing if it is created or
+ * deleted meanwhile.
+ */
+async function completeListing(api: JetStreamApi, stream: string, listed: Listing<Json>) {
+  const lookupApi = api.asIfPermitted
+  const names = await consumerNames(lookupApi, stream).catch(() => undefined)
+  const listing = withoutDeleted(listed, names)
+  const known = new Set(listing.items.filter(isObject).map(readConsumer).map(findListedName))
+  const lacking = (names ?? listing.missing).filter(
+    (name) => !known.has(name) && !Object.hasOwn(listing.offline, name),
+  )
+
+  const items = [...listing.items]
+  const missing = new Set([...listing.missing, ...lacking])
+  let isOutage = false
+  await forEachConcurrently(lacking, CONCURRENCY.requests, async (name) => {
+    const wasSilent = listing.missing.includes(name)
+    if (wasSilent && isOutage) return
+    try {
+      const info = await consumerInfo(
+        lookupApi,
+        stream,
+        name,
+        wasSilent ? SECOND_REQUEST_MS : undefined,
+      )
+      if (info.cluster && !info.cluster.leader) return
+      items.push(info)
+      missing.delete(name)
+    } catch (error) {
+      if (isNotFound(error)) missing.delete(name)
+      else isOutage = true
+    }
+  })
+  return {...listing, items, missing: [...missing]}
 }
 
 /** An offline consumer is listed with an empty `name`, which its configuration may lack too. */

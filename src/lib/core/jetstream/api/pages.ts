@@ -5,7 +5,7 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
-import {CONCURRENCY} from '#core/base/limits.ts'
+import {CONCURRENCY, getPageOverlap} from '#core/base/limits.ts'
 import {shortList} from '#core/output/human.ts'
 
 /** All pages of a listing of streams or consumers. */
@@ -15,6 +15,8 @@ export type Listing<T> = {
   missing: string[]
   /** Names of items that the server cannot serve, with the reason (since server 2.11.9). */
   offline: {[name: string]: string}
+  /** Whether it has come in more than one page. */
+  isPaged?: boolean
 }
 
 /** The names without information, with the reason: `cannot be reached: …`, `is offline: …`. */
@@ -68,15 +70,25 @@ export function checkComplete(missing: string[], result?: unknown): void {
   })
 }
 
+/**
+ * Takes items that were deleted during a listing out of `missing`. A cluster waits for them in vain.
+ *
+ * @param names of the items that exist now; undefined if they are not known
+ */
+export const withoutDeleted = <T>(listing: Listing<T>, names?: string[]): Listing<T> => ({
+  ...listing,
+  missing: listing.missing.filter((name) => names?.includes(name) ?? true),
+})
+
 type Page = {[field: string]: unknown}
 
 /** Maximum number of attempts if the listing changes while it is read. */
 const ATTEMPTS = 3
 
 /**
- * Reads all pages of a listing (`total`, `offset`, `limit`), several at a time. Duplicate entries,
- * caused by additions, are removed. If the total changes an entry may have moved to a page that was
- * read already, so the listing is read again.
+ * Reads all pages of a listing (`total`, `offset`, `limit`), several at a time. The pages overlap,
+ * and duplicate entries are removed. If the total changes, an entry may have moved further than
+ * that, so the listing is read again.
  *
  * @throws CliError if the server announces entries but returns none
  */
@@ -112,7 +124,8 @@ async function readPages(
   const pages: [Page, ...Page[]] = [first]
 
   // Missing entries count, too, so that the number of entries can be lower than the limit.
-  const step = Number(first.limit) || entries(first, key).length
+  const size = Number(first.limit) || entries(first, key).length
+  const overlap = getPageOverlap(size)
   const total = Number(first.total) || 0
   const seen = new Set<string>()
 
@@ -125,7 +138,7 @@ async function readPages(
 
   let isEnd = !hasNewEntries(first)
   function* offsets() {
-    for (let offset = step; !isEnd && offset < total; offset += step) yield offset
+    for (let end = size; !isEnd && end < total; end += size - overlap) yield end - overlap
   }
 
   await forEachConcurrently(offsets(), concurrency, async (offset) => {
@@ -147,6 +160,7 @@ function merge<T>(pages: Page[], key: string): Listing<T> {
     items: [...items.values()],
     missing,
     offline: Object.assign({}, ...pages.map(({offline}) => offline)),
+    ...(pages.length > 1 && {isPaged: true}),
   }
 }
 

@@ -13,7 +13,13 @@ import {NoLeaderError, withErrorPrefix} from './api-error.ts'
 import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
 import {isOnline, markOffline, type Offline} from './offline.ts'
-import {checkComplete, describeMissing, type Listing, listUnreachable} from './pages.ts'
+import {
+  checkComplete,
+  describeMissing,
+  type Listing,
+  listUnreachable,
+  withoutDeleted,
+} from './pages.ts'
 
 export type Transform = {src?: string; dest?: string}
 
@@ -280,10 +286,15 @@ export async function listReachableStreams(
   api: JetStreamApi,
   subject?: string,
 ): Promise<Listing<ListedStream>> {
-  const listing = await withErrorPrefix(
+  const listed = await withErrorPrefix(
     'could not list streams',
     api.list<Json>('STREAM.LIST', 'streams', {subject}),
   )
+  const names =
+    listed.missing.length > 0
+      ? await streamNames(api.asIfPermitted).catch(() => undefined)
+      : undefined
+  const listing = withoutDeleted(listed, names)
   const unreachable = new Map(listUnreachable(listing))
   const items = listing.items
     .filter(isObject)

@@ -2,7 +2,7 @@ import {allInOrder} from '#core/base/concurrent.ts'
 import {isObject, type Json, toJson} from '#core/base/json.ts'
 import type {ServerInfo, ServerResponse} from '../answer.ts'
 import {fitToModel, textFields} from '../conform.ts'
-import {type PageOptions, planNextPage} from '../paging.ts'
+import {createRepeatFilter, type PageOptions, planNextPage} from '../paging.ts'
 import type {EndpointKind, ServerQuestion} from '../servers.ts'
 import {toStatistics} from '../statistics.ts'
 import {AddressError, type HttpOptions} from './http.ts'
@@ -62,6 +62,7 @@ export class MonitoringPort {
       return
     }
 
+    const withoutRepeats = createRepeatFilter(question)
     for (let pageOptions: PageOptions | undefined = {}; pageOptions; ) {
       const page = await this.read(kind, {...options, ...pageOptions})
       // Since 2.10, the system account gets the status as a field.
@@ -69,7 +70,7 @@ export class MonitoringPort {
       if (kind === 'HEALTHZ' && !isOlderServer) page.data.status_code = page.status
 
       const {isUsed, next, problem} = planNextPage(question, page.data, pageOptions)
-      if (isUsed) yield this.toAnswer(page)
+      if (isUsed) yield withoutRepeats(this.toAnswer(page))
       if (problem) throw new AddressError(problem)
       pageOptions = next
     }

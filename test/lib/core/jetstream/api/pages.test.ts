@@ -33,6 +33,16 @@ describe('collectPages', () => {
     expect(items).toEqual(numbered(100).slice(1))
   })
 
+  test('omits nothing if entries come and go, and the total stays', async () => {
+    let names = [...numbered(5).map((name) => `A${name}`), ...numbered(600)]
+    const serveChanging = serve(() => names, 256)
+    const {items} = await collectPages<string>((offset) => {
+      if (offset > 0) names = [...names.slice(1), `Z${offset}`]
+      return serveChanging(offset)
+    }, 'streams')
+    expect(items.filter((name) => name.startsWith('S'))).toEqual(numbered(600))
+  })
+
   test('ends if the server announces more entries than it has', async () => {
     let requests = 0
     const fetch = async (offset: number) => {
