@@ -117,11 +117,6 @@ export class Link {
     return this.upload.size(this.roundTrip)
   }
 
-  /** Like `sendWindow`, with another limit on a local network. */
-  sendWindowUpTo(maxLocalBytes: number | undefined): number {
-    return this.upload.size(this.roundTrip, maxLocalBytes)
-  }
-
   /** How many bytes a transfer may request at a time. */
   get receiveWindow(): number {
     return this.download.size(this.roundTrip)

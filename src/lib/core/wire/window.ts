@@ -57,11 +57,10 @@ export class Window {
    * grows with each round trip until the link is full.
    *
    * @param roundTrip in milliseconds
-   * @param maxLocalBytes the limit on a local network
    */
-  size(roundTrip: number, maxLocalBytes = MAX_LOCAL_BYTES): number {
+  size(roundTrip: number): number {
     const bytesForRate = this.rate * (WINDOW_MS + WINDOW_ROUND_TRIPS * roundTrip)
-    const maxUsefulBytes = Math.max(maxLocalBytes, roundTrip * MAX_BYTES_PER_MS)
+    const maxUsefulBytes = Math.max(MAX_LOCAL_BYTES, roundTrip * MAX_BYTES_PER_MS)
     return Math.floor(Math.max(MIN_BYTES, Math.min(bytesForRate, maxUsefulBytes, MAX_BYTES)))
   }
 }

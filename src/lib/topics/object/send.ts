@@ -12,8 +12,6 @@ import {BlockPool, type UploadBlock, type UploadSource} from './source.ts'
 
 /** Maximum size of the header with the ID of a chunk. */
 const ID_BYTES = 128
-/** With this much in flight, an upload on a local network is a tenth faster than with 4 MiB. */
-const MAX_LOCAL_BYTES = 16 * 1024 * 1024
 
 export type Sent = {size: number; chunks: number; digest: string}
 type Chunk = Outgoing & {number: number; block: UploadBlock}
@@ -78,7 +76,6 @@ export class ChunkSender {
     this.publisher = new StreamPublisher(api, {
       signal,
       isInDomain: true,
-      maxLocalBytes: MAX_LOCAL_BYTES,
       onStored: (chunk, ack) => this.onStored(chunk, ack!.seq),
       onRefused: (_, error) => this.onRefused(error),
       afterAnswers: () => progress(Math.min(this.bytesRead, this.order.stored * chunkSize)),

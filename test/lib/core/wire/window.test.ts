@@ -50,14 +50,3 @@ test('shrinks when the link becomes slow', () => {
   transfer(window, 100_000, 50, 10)
   expect(transfer(window, 32, 50, 3).at(-1)).toBe(256 * KIB)
 })
-
-test('a higher limit for a local network applies only to a link that carries that much', () => {
-  const sizeAfter = (bytesPerMs: number) => {
-    const window = new Window()
-    transfer(window, bytesPerMs, 1, 20)
-    return [window.size(1), window.size(1, 16 * MIB)]
-  }
-  expect(sizeAfter(MIB)).toEqual([4 * MIB, 16 * MIB])
-  const [usual, raised] = sizeAfter(KIB)
-  expect(raised).toBe(usual)
-})

@@ -71,23 +71,21 @@ export class InFlight<T extends Outgoing> {
   private bytes = 0
   private lastAddedNumber = 0
   private readonly link: Link
-  private readonly maxLocalBytes: number | undefined
   /** The bytes that may be in flight, as `updateMaxBytes` has last worked them out. */
   private maxBytes: number
   /** The message that `oldestWait` measures: the oldest unanswered one at the last check. */
   private oldestUnanswered = {number: 0, lastSent: 0}
   private readonly oldestWait: ResponseWait
 
-  constructor(connection: NatsConnection, maxLocalBytes?: number) {
+  constructor(connection: NatsConnection) {
     this.link = getLink(connection)
-    this.maxLocalBytes = maxLocalBytes
-    this.maxBytes = this.link.sendWindowUpTo(maxLocalBytes)
+    this.maxBytes = this.link.sendWindow
     this.oldestWait = new ResponseWait(connection)
   }
 
   /** Adapts the limit on bytes to the speed of the link. Too slow to be called for each message. */
   updateMaxBytes(): void {
-    this.maxBytes = this.link.sendWindowUpTo(this.maxLocalBytes)
+    this.maxBytes = this.link.sendWindow
   }
 
   get size(): number {

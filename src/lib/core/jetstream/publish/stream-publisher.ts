@@ -55,8 +55,8 @@ type StreamPublisherOptions<T> = {
   stream?: SubjectStream
   /** Whether the stream was found through this API, so that other domains do not count. */
   isInDomain?: boolean
-  /** The bytes that may be in flight on a local network, instead of the default of the link. */
-  maxLocalBytes?: number
+  /** How long (ms) `ready` waits for a lost connection. Default: the timeout of the API. */
+  reconnectTimeout?: number
   /** Ends the waiting in `ready` and `answeredAll`. */
   signal?: AbortSignal
 }
@@ -99,7 +99,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {connection} = api
     this.api = api
     this.options = options
-    this.inFlight = new InFlight(connection, options.maxLocalBytes)
+    this.inFlight = new InFlight(connection)
     this.streams = createStreamLookup(api, options.stream)
     this.intended = getIntendedStream(api, options.isInDomain)
 
@@ -185,8 +185,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
    * @throws CliError when the connection does not come back in time
    */
   async ready(): Promise<void> {
-    const {signal} = this.options
-    const {timeout} = this.api
+    const {signal, reconnectTimeout: timeout = this.api.timeout} = this.options
     const isAborted = () => signal?.aborted === true
 
     // Only the wait for the connection has a time limit, and each new outage restarts it.
