@@ -2,6 +2,7 @@ import {followsGoClient, type GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, mayBeEmpty} from '#core/flags/flags.ts'
 import type {Composer} from '#core/message/composer.ts'
+import {isStdinPipe} from '#core/message/stdin.ts'
 import {createComposer} from '#topics/publish/compose.ts'
 import {
   checkPublish,
@@ -15,12 +16,14 @@ import {throwWithStreamHint} from '#topics/publish/no-responders.ts'
 import {publishCore} from '#topics/publish/send.ts'
 import type {PublishRecord} from '#topics/publish/store.ts'
 
+const PIPE_RECONNECT_MS = 5 * 60_000
+
 export default class Publish extends NatsCommand<PublishRecord> {
   readonly impact = 'writes'
   static override summary = 'Publish messages'
   static override aliases = ['pub']
   static override description =
-    `The body is the argument, or stdin. Stdin is sent unchanged as one message, or as one message per line with --send-on newline.
+    `The body is the argument, or stdin. Stdin is sent unchanged as one message, or as one message per line with --send-on newline. From a pipe, it waits 5 minutes for a lost connection, unless you set --timeout.
 
 Argument, subject and header values can contain Go templates: {{Count}}, {{Random 5 10}}, {{Time}}, {{TimeStamp}}, {{Unix}}, {{UnixNano}}, {{ID}}, {{printf "%03d" Count}}. In stdin they are rendered only with --templates. {{Count}} numbers the copies of --count, not the lines of stdin.
 
@@ -31,8 +34,8 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
     'nats publish orders.new "order 17"',
     'nats publish "orders.{{Count}}" "at {{TimeStamp}}" --count 3 --sleep 100ms',
     'nats publish --jetstream orders.new "order 17" -H "Nats-Msg-Id:17"',
-    'tail -f app.log | nats publish logs --send-on newline --timeout 5m',
-    'nats subscribe "orders.>" --json | nats publish --context other --ndjson --timeout 5m',
+    'tail -f app.log | nats publish logs --send-on newline',
+    'nats subscribe "orders.>" --json | nats publish --context other --ndjson',
   ]
   static override args = {
     subject: Args.string({
@@ -66,6 +69,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
     const nc = await this.connect()
     const {messages, bytes, elapsed} = await publishCore(nc, composer, flags, {
       timeout: (await this.settings()).timeout.value,
+      reconnectTimeout: await this.chooseReconnectTimeout(composer),
       signal: this.interrupt,
       reporter: this.reporter,
     })
@@ -84,6 +88,13 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
     // An endless run stops when the reader of stdout exits, because nothing else would end it.
     const signal =
       flags.count === Infinity ? this.changes.abortIfStdoutCloses(this.interrupt) : this.interrupt
-    await publishToStream(api, composer, flags, {output, signal})
+    const reconnectTimeout = await this.chooseReconnectTimeout(composer)
+    await publishToStream(api, composer, flags, {output, signal, reconnectTimeout})
+  }
+
+  /** The program before a pipe cannot repeat its output, so an outage must not end the command soon. */
+  private async chooseReconnectTimeout({fromStdin}: Composer): Promise<number> {
+    const {value, source} = (await this.settings()).timeout
+    return fromStdin && source.from === 'default' && isStdinPipe() ? PIPE_RECONNECT_MS : value
   }
 }

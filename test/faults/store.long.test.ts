@@ -46,7 +46,11 @@ async function publish(trial: Trial, given: Partial<PublishFlags>) {
   const records: PublishRecord[] = []
   await trial.run(({api, reporter, interrupt}) => {
     const output = {reporter, emit: (record: PublishRecord) => records.push(record)}
-    return publishToStream(api, composer, flags, {output, signal: interrupt})
+    return publishToStream(api, composer, flags, {
+      output,
+      signal: interrupt,
+      reconnectTimeout: api.timeout,
+    })
   })
   return {records, stored: await trial.stream.read()}
 }

@@ -22,6 +22,7 @@ import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {writePrivateReport} from '#core/os/output-file.ts'
 import {canAsk} from '#core/output/prompt/questions.ts'
 import type {Place} from '#topics/consumer/config/build.ts'
+import {readNow} from '#topics/consumer/config/build.ts'
 import {addFlags, consumerHelpGroups, contradictions} from '#topics/consumer/config/flags.ts'
 import {checkBeforePrompts} from '#topics/consumer/config/questions.ts'
 import {
@@ -101,7 +102,7 @@ export default class ConsumerAdd extends NatsCommand {
     // A draft needs neither a server nor a stream.
     const place = isDraft ? undefined : await this.pickPlace(args.stream, pickOptions)
     const built = file
-      ? consumerFromFile(file, args.consumer, flags, this.reporter)
+      ? consumerFromFile(file, args.consumer, flags, this.reporter, await readNow(place, flags))
       : await consumerFromFlags(args.consumer, flags, givenFlags, place, this.reporter)
     const {config, equivalentCommandLine} = built
     checkConfig(config, CONSUMER_FIELDS)

@@ -15,7 +15,7 @@ import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {toCopiedConfig} from '#core/jetstream/config/metadata.ts'
 import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
-import {buildConsumer, withName} from '#topics/consumer/config/build.ts'
+import {buildConsumer, readNow, withName} from '#topics/consumer/config/build.ts'
 import {consumerFlags, consumerHelpGroups, contradictions} from '#topics/consumer/config/flags.ts'
 import {toWantedConsumer} from '#topics/consumer/config/wanted.ts'
 import {renderConsumerInfo} from '#topics/consumer/info.ts'
@@ -65,6 +65,7 @@ export default class ConsumerCopy extends NatsCommand {
       this.reporter,
       withName(toCopiedConfig(source.config), args.destination, flags.ephemeral),
       flags,
+      await readNow({api, stream}, flags),
     )
     // The values of the source are accepted, even if this program does not know them.
     checkConfig(config, CONSUMER_FIELDS, source.config)

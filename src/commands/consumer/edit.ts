@@ -20,7 +20,7 @@ import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {readEditFile} from '#topics/apply/read/edit-file.ts'
-import {buildConsumer} from '#topics/consumer/config/build.ts'
+import {buildConsumer, readNow} from '#topics/consumer/config/build.ts'
 import {
   aboutField,
   consumerHelpGroups,
@@ -79,8 +79,13 @@ export default class ConsumerEdit extends NatsCommand {
     }
     // `edited` has the changes of the file or the editor, if any. `info` is undefined if nothing
     // differs, and a dry run with differences throws.
-    const info = await changeConfig(this.changes, api, asset, options, (edited) => {
-      const config = buildConsumer(this.reporter, edited, flags)
+    const info = await changeConfig(this.changes, api, asset, options, async (edited) => {
+      const config = buildConsumer(
+        this.reporter,
+        edited,
+        flags,
+        await readNow({api, stream}, flags),
+      )
       checkConfig(config, CONSUMER_FIELDS, before)
       return editConsumer(
         this.changes,

@@ -4,6 +4,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import {Args, confirmationFlags, examples} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {readServerTime} from '#core/jetstream/api/clock.ts'
 import {pickStreamAndConsumer} from '#core/jetstream/api/consumers.ts'
 import {pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
@@ -51,14 +52,14 @@ export default class ConsumerPause extends BulkCommand {
     const {args, flags} = await this.parse(ConsumerPause)
     const {consumer: words = [], until: given} = args
     refuseForcedWildcard(words, flags)
-    // Refuses an invalid or past time before connecting. `chooseEnd` reads the time again.
-    if (given) parseEndOfPause(given)
+    // Refuses an invalid time before connecting. `chooseEnd` reads the time again.
+    if (given) pauseUntil(given, new Date())
     const api = await this.jetstream()
 
     if (args.stream !== undefined && (await selectsMultipleConsumers(api, args.stream, words))) {
       const {stream} = args
       const consumers = await selectConsumers(api, stream, words)
-      const until = await this.chooseEnd(api, given)
+      const until = await this.chooseEnd(api, stream, given)
       const steps = consumers.map(({name}) => this.createPauseStep(api, stream, name, until))
       const effect = `pause ${counted(consumers.length, 'consumer')} of Stream ${stream} until ${dateTime(until)}`
       return this.changeSeveral({table: renderConsumers(consumers), effect, steps}, flags)
@@ -70,18 +71,23 @@ export default class ConsumerPause extends BulkCommand {
       pickOptions(flags),
     )
 
-    const until = await this.chooseEnd(api, given)
+    const until = await this.chooseEnd(api, stream, given)
     const effect = `pause Consumer ${stream} > ${consumer} until ${dateTime(until)}`
     return this.changeOne({effect}, this.createPauseStep(api, stream, consumer, until), flags)
   }
 
   /** Prompts for the end of the pause, unless it is given. */
-  private async chooseEnd(api: JetStreamApi, given: string | undefined): Promise<Date> {
-    const inAnHour = dateTime(new Date(Date.now() + HOUR_MS))
+  private async chooseEnd(
+    api: JetStreamApi,
+    stream: string,
+    given: string | undefined,
+  ): Promise<Date> {
+    const offset = (await readServerTime(api, stream)) - Date.now()
+    const inAnHour = dateTime(new Date(Date.now() + offset + HOUR_MS))
     const answer =
       given ?? (await askText('Pause until (time or duration)', 'the argument UNTIL', inAnHour))
     await checkFeatures(api, [toRequirement('pausing a consumer', 'consumerPause')])
-    return parseEndOfPause(answer)
+    return parseEndOfPause(answer, new Date(Date.now() + offset))
   }
 
   private createPauseStep(
@@ -121,8 +127,7 @@ export default class ConsumerPause extends BulkCommand {
  * @throws UsageError for an invalid text; CliError for a time in the past, with which servers would
  *   resume the consumer
  */
-function parseEndOfPause(text: string): Date {
-  const now = new Date()
+function parseEndOfPause(text: string, now: Date): Date {
   const until = pauseUntil(text, now)
   if (until <= now) throw new CliError(`cannot pause until ${dateTime(until)}: it is in the past`)
   return until

@@ -14,6 +14,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {allStreamsFlag, pickStream} from '#core/jetstream/api/pick.ts'
 import {checkSequence} from '#core/jetstream/read/check-sequence.ts'
 import type {Position} from '#core/jetstream/read/position.ts'
+import {toAge} from '#core/jetstream/read/position.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {Translation} from '#core/message/program.ts'
 import {askYes} from '#core/output/prompt/ask.ts'
@@ -81,7 +82,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     if (flags.id) await checkSequence(api, stream, '--id', flags.id, this.reporter)
 
     const start: Position =
-      flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}
+      flags.since === undefined ? {sequence: flags.id ?? 1} : toAge(flags.since)
     const rangeOfFlags = {subject: flags.subject === undefined ? [] : [flags.subject], from: start}
     // With --consumer: the subjects of its filters, from the first message after its ack floor.
     let {subject, from} =

@@ -27,6 +27,28 @@ test('a pipe keeps the lines of ten restarts, once and in order', async () => {
   expect(stdout).toBe('0\n1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n')
 })
 
+test.each(['', '--jetstream'])(
+  'a pipe waits for longer than the default timeout %s',
+  async (flag) => {
+    const shaky = await startServer({jetstream: true})
+    await shaky.nats('stream add LOGS --subjects logs --defaults')
+    const running = shaky.nats.start(`pub logs --send-on newline ${flag}`, {stdin: 'before\n'})
+    await running.waitFor('stderr', /Published/)
+    await until(async () => (await shaky.nats.json('stream info LOGS')).state.messages === 1)
+    await shaky.stop()
+    await running.waitFor('stderr', /Disconnected/)
+    running.write('during\n')
+
+    // The default timeout is 5 seconds.
+    const end = Date.now() + 6000
+    await until(() => Date.now() > end)
+    await shaky.restart()
+    running.end()
+    expect((await running.done).code).toBe(0)
+    await until(async () => (await shaky.nats.json('stream info LOGS')).state.messages === 2)
+  },
+)
+
 test('publishing ends with exit code 5 if the server does not come back before --timeout', async () => {
   const shaky = await startServer()
   const running = shaky.nats.start('pub a --send-on newline --timeout 3s', {stdin: 'one\n'})

@@ -66,6 +66,35 @@ describe.each([
     }
   })
 
+  test.each([
+    'stream cat READ --raw --from',
+    'stream view READ --raw --since',
+    'sub --stream READ --raw --terminate-at-end --since',
+  ])('%s', async (command) => {
+    await client.createStream('READ', {max_msgs: 1})
+    await client.nc.request('read.a', 'body')
+    expect((await run(`${command} 1h`)).stdout).toContain('body')
+    expect((await run(`${command} 1ms`)).stdout).not.toContain('body')
+  })
+
+  test('the start of a consumer, pauses and schedules', async () => {
+    await client.createStream('TIMED', {allow_msg_schedules: true, allow_rollup_hdrs: true})
+    const expectInHours = (time: string, hours: number) =>
+      expect((Date.parse(time) - Date.now()) / HOUR).toBeCloseTo(hours, 1)
+
+    const add = 'consumer add TIMED C --pull --deliver 1h --pause 1h --defaults'
+    const {config} = await json(add)
+    expectInHours(config.opt_start_time, -1)
+    expectInHours(config.pause_until, 1)
+    expect((await json(add)).config.opt_start_time).toBe(config.opt_start_time)
+    expectInHours((await json('consumer copy TIMED C D --deliver 2h')).config.opt_start_time, -2)
+    expectInHours((await json('consumer pause TIMED C 2h -f')).pause_until, 2)
+
+    await run('pub timed.a x --schedule-after 1h --schedule-dest timed.b')
+    const {stdout} = await nats('stream get TIMED 1')
+    expectInHours(/@at (\S+)/.exec(stdout)![1]!, 1)
+  })
+
   test('kv compact', async () => {
     await nats('kv add COMPACTED')
     await nats('kv put COMPACTED key value')

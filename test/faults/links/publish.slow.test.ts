@@ -30,7 +30,11 @@ const pipelined = (name: string, given: Partial<PublishFlags>): LinkScenario => 
     const records: PublishRecord[] = []
     await trial.run(({api, reporter, interrupt}) => {
       const output = {reporter, emit: (record: PublishRecord) => records.push(record)}
-      return publishToStream(api, composer, flags, {output, signal: interrupt})
+      return publishToStream(api, composer, flags, {
+        output,
+        signal: interrupt,
+        reconnectTimeout: api.timeout,
+      })
     })
 
     const wanted = Array.from({length: load.count}, (_, i) => [i + 1, `${stream.prefix}.m${i + 1}`])

@@ -7,7 +7,7 @@ import {hasNoGaps, type StreamSummary, stateFromLeader} from '#core/jetstream/ap
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {startOfLast} from '#core/jetstream/read/last.ts'
-import {type Position, parsePosition} from '#core/jetstream/read/position.ts'
+import {byServerClock, type Position, parsePosition} from '#core/jetstream/read/position.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import {checkSubject} from '#core/message/subject.ts'
@@ -122,10 +122,10 @@ export class MessageView implements View {
       apply: async (text) => {
         const {api, stream} = this
         const from = parsePosition(text.trim(), 'position')
-        const {lastSequence: last} = await stateFromLeader(api, stream)
+        const state = await stateFromLeader(api, stream)
         // For other sequences beyond the end, the newest messages are shown.
-        checkPosition(from, {stream, last}, SILENT)
-        this.goTo({from})
+        checkPosition(from, {stream, last: state.lastSequence}, SILENT)
+        this.goTo({from: await byServerClock(api, stream, from, state)})
       },
     },
     {

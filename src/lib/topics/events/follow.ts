@@ -1,6 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {readServerTime} from '#core/jetstream/api/clock.ts'
 import {currentEnd} from '#core/jetstream/api/stream-state.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {covers} from '#core/message/subject.ts'
@@ -74,7 +75,7 @@ export async function readStoredEvents(
   interrupt: AbortSignal,
   reporter: Reporter,
 ): Promise<void> {
-  const time = since === undefined ? undefined : Date.now() - since
+  const time = since === undefined ? undefined : (await readServerTime(api, stream)) - since
   const start = time === undefined ? {sequence: 1} : {time}
   const end = ends ? (await currentEnd(api, stream, reporter)).end : undefined
   reporter.notice(

@@ -13,8 +13,9 @@ import {createPacer, hasPauses, type Pacing} from './flags.ts'
 
 type PublisherOptions = {
   reply?: string
-  /** Maximum time for a confirmation or a reconnect, in milliseconds. */
+  /** Maximum times for a confirmation and for a reconnect, in milliseconds. */
   timeout: number
+  reconnectTimeout: number
   signal: AbortSignal
   /** Called when the connection breaks, with the number of messages that may be lost. */
   onLost: (messages: number) => void
@@ -164,8 +165,8 @@ export class Publisher {
 
   /** @throws CliError (5) after the timeout */
   private async waitForReconnect(): Promise<void> {
-    const {timeout, signal} = this.options
-    if (await waitForConnection(this.nc, timeout, signal)) return
+    const {reconnectTimeout, signal} = this.options
+    if (await waitForConnection(this.nc, reconnectTimeout, signal)) return
 
     throw new CliError('the connection was lost before the server answered', {
       exitCode: ExitCode.Unreachable,

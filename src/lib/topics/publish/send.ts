@@ -12,6 +12,7 @@ import {Publisher} from './publisher.ts'
 
 type SendOptions = {
   timeout: number
+  reconnectTimeout: number
   signal: AbortSignal
   reporter: Reporter
 }
@@ -25,7 +26,7 @@ export async function publishCore(
   nc: NatsConnection,
   composer: Composer,
   flags: PublishFlags,
-  {timeout, signal, reporter}: SendOptions,
+  {timeout, reconnectTimeout, signal, reporter}: SendOptions,
 ): Promise<{messages: number; bytes: number; elapsed: number}> {
   let logged = 0
   const log = ({subject, data}: Outgoing) => {
@@ -38,6 +39,7 @@ export async function publishCore(
   const publisher = new Publisher(nc, {
     reply: flags.reply,
     timeout,
+    reconnectTimeout,
     signal,
     onLost: (lost) =>
       reporter.inform(`The connection broke; ${counted(lost, 'message')} may not have arrived`),

@@ -8,7 +8,9 @@ import {delay, untilAborted} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
+import {readServerTime} from '#core/jetstream/api/clock.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
+import {streamNames} from '#core/jetstream/api/streams.ts'
 import {getMessageId} from '#core/jetstream/publish/in-flight.ts'
 import {type PubAck, UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '#core/jetstream/publish/stream-publisher.ts'
@@ -55,6 +57,9 @@ export type StoreOutput = {
   emit?(record: PublishRecord): void
 }
 
+/** `reconnectTimeout` is in milliseconds. */
+type StoreOptions = {output: StoreOutput; signal: AbortSignal; reconnectTimeout: number}
+
 /**
  * Publishes to streams, and reports every acknowledgement, or a summary of many.
  *
@@ -64,14 +69,16 @@ export async function publishToStream(
   api: JetStreamApi,
   composer: Composer,
   flags: PublishFlags,
-  {output, signal}: {output: StoreOutput; signal: AbortSignal},
+  options: StoreOptions,
 ): Promise<void> {
+  const {output, signal} = options
   await checkFeatures(api, publishNeeds(flags, parseHeaders(flags.header)))
   if (composer.fromStdin) announceStdin(output.reporter, flags.quiet)
   if (flags.count === Infinity && !flags.quiet) {
     output.reporter.notice('Publishing until interrupted')
   }
-  if (!flags.atomic) return new StoreRun(api, composer, flags, output, signal).run()
+  const clockOffset = await measureClockOffset(api, flags)
+  if (!flags.atomic) return new StoreRun(api, composer, flags, {...options, clockOffset}).run()
 
   let sent = 0
   const {id, messages, ack} = await publishBatch(api, {
@@ -79,7 +86,7 @@ export async function publishToStream(
     count: flags.count,
     unit: chooseUnit(composer, flags),
     signal,
-    addHeaders: (headers) => withSchedule(headers, flags, Date.now()),
+    addHeaders: (headers) => withSchedule(headers, flags, Date.now() + clockOffset),
     onSent({data, subject}: Outgoing) {
       if (!flags.quiet && ++sent <= MAX_LOGGED_MESSAGES) {
         output.reporter.notice(`Adding ${data.length} bytes to batch on subject "${subject}"`)
@@ -90,6 +97,13 @@ export async function publishToStream(
   if (!flags.quiet) {
     output.reporter.notice(`Wrote batch ID: ${id} Messages: ${messages} Sequence: ${ack.seq}`)
   }
+}
+
+/** For --schedule-after: how far (ms) the server's clock is ahead. The destination is in the same stream. */
+async function measureClockOffset(api: JetStreamApi, flags: PublishFlags): Promise<number> {
+  if (flags['schedule-after'] === undefined) return 0
+  const [stream] = await streamNames(api.asOptional, flags['schedule-dest']).catch(() => [])
+  return stream ? (await readServerTime(api, stream)) - Date.now() : 0
 }
 
 const chooseUnit = (composer: Composer, {count}: PublishFlags): Unit =>
@@ -107,6 +121,7 @@ class StoreRun {
   private readonly isBulk: boolean
   private readonly progress: Progress | undefined
   private readonly maxPayload: number
+  private readonly clockOffset: number
   private readonly publisher: StreamPublisher<NumberedOutgoing>
   private readonly refusals: Refusals
   /** Undefined without --schedule-… flags. */
@@ -128,9 +143,9 @@ class StoreRun {
     api: JetStreamApi,
     composer: Composer,
     flags: PublishFlags,
-    output: StoreOutput,
-    signal: AbortSignal,
+    {output, signal, reconnectTimeout, clockOffset}: StoreOptions & {clockOffset: number},
   ) {
+    this.clockOffset = clockOffset
     this.composer = composer
     this.flags = flags
     this.output = output
@@ -146,6 +161,7 @@ class StoreRun {
 
     this.publisher = new StreamPublisher(api, {
       signal,
+      reconnectTimeout,
       outOfOrder: flags['keep-going'] === true,
       onStored: (item, ack, isDiscarded) => this.onStored(item, ack, isDiscarded),
       onRefused: (item, error) => {
@@ -221,7 +237,7 @@ class StoreRun {
 
       // Look at the user's headers before `withSchedule` adds its own.
       const isGuarded = scheduleGuard && isGuardedSchedule(message.headers, flags)
-      message.headers = withSchedule(message.headers, flags, Date.now())
+      message.headers = withSchedule(message.headers, flags, Date.now() + this.clockOffset)
       if (isGuarded) scheduleGuard.begin(message)
       publisher.send(message)
       if (waitsForEachAnswer) await this.waitForSchedules().then(() => publisher.answeredAll())

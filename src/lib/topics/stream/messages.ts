@@ -17,7 +17,7 @@ import {
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {startOfLast} from '#core/jetstream/read/last.ts'
 import {stateIfPermitted} from '#core/jetstream/read/method.ts'
-import {type Position, positionFlag} from '#core/jetstream/read/position.ts'
+import {byServerClock, type Position, positionFlag} from '#core/jetstream/read/position.ts'
 import type {Slice} from '#core/jetstream/read/slice.ts'
 import type {StoredMessage} from '#core/jetstream/read/stored-message.ts'
 import {decodeHeaders, type HeaderList, type Message} from '#core/message/headers.ts'
@@ -173,9 +173,9 @@ export async function resolveSlice(
     checkSubject(subject.replace(/[^\S \t\r\n]/g, '_'), '--subject', {wildcards: true})
   }
 
-  const {consumer, to, last, follow} = range
+  const {consumer, last, follow} = range
   // With --consumer, its filters and its position take the place of --subject and --from.
-  const {subject: subjects = [], from = {sequence: 1}} =
+  const {subject: subjects = [], from: givenFrom = {sequence: 1}} =
     consumer === undefined ? range : await findUnfinished(api, stream, consumer, reporter)
   const streamAndSubjects = {stream, subjects}
   if (last !== undefined) {
@@ -190,7 +190,7 @@ export async function resolveSlice(
   }
 
   const checkPositions = (state: StreamSummary | undefined) => {
-    for (const position of [from, to]) {
+    for (const position of [givenFrom, range.to]) {
       checkPosition(position, {stream, last: state?.lastSequence}, reporter)
     }
   }
@@ -198,12 +198,14 @@ export async function resolveSlice(
     // Following needs no end, so the state is read only to check --from, and only if permitted.
     const state = range.from ? await stateIfPermitted(api, stream) : undefined
     checkPositions(state)
-    return {...streamAndSubjects, start: from, state}
+    return {...streamAndSubjects, start: await byServerClock(api, stream, givenFrom, state), state}
   }
 
   // If the user may not read the state, it is undefined, and the end is `pending`.
   const {state, end: streamEnd} = await currentEnd(api, stream, reporter)
   checkPositions(state)
+  const from = await byServerClock(api, stream, givenFrom, state)
+  const to = await byServerClock(api, stream, range.to, state)
   if (!to) return withStateUnlessEmpty({...streamAndSubjects, start: from, end: streamEnd}, state)
   if ('time' in to) {
     return withStateUnlessEmpty(

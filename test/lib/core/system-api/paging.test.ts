@@ -10,8 +10,9 @@ function readPages(count: number, closing: number) {
   let cids = Array.from({length: count}, (_, i) => i + 1)
   const withoutRepeats = createRepeatFilter(QUESTION)
   const pages = []
-  for (let page: PageOptions | undefined = {}; page; cids = cids.slice(closing)) {
-    const {offset = 0, limit = PAGE_SIZE}: PageOptions = page
+  let page = {} as PageOptions | undefined
+  for (; page; cids = cids.slice(closing)) {
+    const {offset = 0, limit = PAGE_SIZE} = page as PageOptions
     const connections = cids.slice(offset, offset + limit).map((cid) => ({cid}))
     const data = {connections, num_connections: connections.length, offset, total: cids.length}
     const answer = {server: {id: 'N'}, data, text: JSON.stringify({data})}

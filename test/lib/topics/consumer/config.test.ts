@@ -217,7 +217,7 @@ describe('a change of a consumer', () => {
       bps: 9,
     }
 
-    const push = buildConsumer(SILENT, pull, options)
+    const push = buildConsumer(SILENT, pull, options, new Date())
     const fields = {
       deliver_subject: 't',
       deliver_group: 'g',
@@ -227,8 +227,8 @@ describe('a change of a consumer', () => {
     expect(changes(pull, push)).toEqual({...fields, rate_limit_bps: 9, max_waiting: undefined})
 
     const {max_waiting: _, ...rest} = pull
-    expect(buildConsumer(SILENT, push, {pull: true})).toEqual(rest)
-    expect(() => buildConsumer(SILENT, push, {'max-pull-batch': 5})).toThrow(
+    expect(buildConsumer(SILENT, push, {pull: true}, new Date())).toEqual(rest)
+    expect(() => buildConsumer(SILENT, push, {'max-pull-batch': 5}, new Date())).toThrow(
       '--max-pull-batch is for pull consumers',
     )
   })

@@ -7,6 +7,7 @@ import {type Integer, minInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
+import {serverClock} from '#core/output/human.ts'
 import {describeSetting, type Replacement} from '#core/output/layout/replaced.ts'
 import {findTierOrAccount} from '../api/account-limits.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -203,7 +204,7 @@ export async function keepRelativeTimes(
 ): Promise<ConsumerConfig> {
   const config = {...wanted.config}
   for (const field of wanted.relative ?? []) {
-    const wantedOffset = Date.parse(config[field] ?? '') - Date.now()
+    const wantedOffset = Date.parse(config[field] ?? '') - serverClock(existing)
     const existingOffset = Date.parse(existing.config[field] ?? '') - Date.parse(existing.created)
     // A restore moves `created` to a later time, which makes the existing offset smaller.
     const isSame =

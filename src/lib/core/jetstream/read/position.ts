@@ -2,11 +2,13 @@ import {UsageError} from '#core/base/errors.ts'
 import {type Integer, MAX_UINT64, parseInteger} from '#core/base/integers.ts'
 import {formatNanoTime, parseMilliseconds, parseNanoTime, toRfc3339} from '#core/base/units.ts'
 import {Flags} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {readServerTime} from '../api/clock.ts'
 
 /**
  * A sequence, or a time in milliseconds since the epoch. A sequence with a `flag` was given where a
  * time is possible too, and must pass `checkPosition`. A time that was given as an `age` in
- * milliseconds counts from the local clock; `findSequence` counts from the server's instead.
+ * milliseconds counts from the local clock, until `byServerClock` corrects it.
  */
 export type Position = {sequence: Integer; flag?: string} | {time: number; age?: number}
 
@@ -34,6 +36,23 @@ export function parsePosition(text: string, flag: string, now = Date.now()): Pos
     `${flag}: ${JSON.stringify(text)} is neither a sequence nor a time`,
     'give a sequence (1042), a time (2026-11-21T21:16:59Z, local without a zone), a Unix time in seconds (@1797709129), or how long ago (2h)',
   )
+}
+
+export const toAge = (age: number): Position => ({time: Date.now() - age, age})
+
+/**
+ * Makes an age count from the clock of the stream's server. Other positions are unchanged.
+ *
+ * @param state a recent one saves a request
+ */
+export async function byServerClock<T extends Start | undefined>(
+  api: JetStreamApi,
+  stream: string,
+  position: T,
+  state?: {ts?: string},
+): Promise<T> {
+  if (!position || !('age' in position) || position.age === undefined) return position
+  return {time: (await readServerTime(api, stream, state)) - position.age} as T
 }
 
 /** Parses a time to milliseconds with microseconds, like the times of messages. */

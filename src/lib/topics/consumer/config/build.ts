@@ -3,8 +3,10 @@
 // The mode of a consumer is push or pull. --target, the deliver subject, makes it a push consumer.
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, minus, toInteger} from '#core/base/integers.ts'
+import {parseMilliseconds} from '#core/base/units.ts'
 import {metadataMap, splitList} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {readServerTime} from '#core/jetstream/api/clock.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {describeReplacedWait} from '#core/jetstream/change/warnings.ts'
@@ -19,6 +21,15 @@ import {pauseUntil, startPolicy} from './time.ts'
 
 /** The stream that gets the consumer. With --validate or --output, there is none. */
 export type Place = {api: JetStreamApi; stream: string}
+
+/** The time from which --deliver and --pause count. Only a duration needs the clock of the server. */
+export async function readNow(
+  place: Place | undefined,
+  {deliver = '', pause = ''}: ConsumerOptions,
+): Promise<Date> {
+  const hasDuration = [deliver, pause].some((text) => parseMilliseconds(text))
+  return new Date(place && hasDuration ? await readServerTime(place.api, place.stream) : Date.now())
+}
 
 /** The configuration that the Go client gives a consumer without flags. */
 export function defaultConsumerConfig(options: ConsumerOptions): ConsumerConfig {
@@ -46,7 +57,7 @@ export function buildConsumer(
   reporter: Reporter,
   base: ConsumerConfig,
   options: ConsumerOptions,
-  now = new Date(),
+  now: Date,
 ): ConsumerConfig {
   dropModeFlags(base, options, reporter)
   warnIfBackoffIsSwapped(options, reporter)

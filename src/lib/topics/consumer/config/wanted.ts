@@ -14,7 +14,14 @@ import {describeDefaults, describeFixed, KEYS_NOTICE} from '#core/output/prompt/
 import {canAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {writeStderr} from '#core/output/stdout.ts'
-import {applyOptions, buildConsumer, defaultConsumerConfig, type Place, withName} from './build.ts'
+import {
+  applyOptions,
+  buildConsumer,
+  defaultConsumerConfig,
+  type Place,
+  readNow,
+  withName,
+} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {askConsumer, askName, listOpenQuestions} from './questions.ts'
 import {checkStartSequence, replaceUnreliableStartTime} from './start.ts'
@@ -50,7 +57,7 @@ export async function consumerFromFlags(
   const name = asksName ? await askName() : consumer
   const options = asks ? await askConsumer(name, flags, givenFlags, place, reporter) : flags
 
-  const now = new Date()
+  const now = await readNow(place, options)
   const unnamed = buildConsumer(reporter, defaultConsumerConfig(options), options, now)
   const config = name ? withName(unnamed, name, flags.ephemeral) : unnamed
   if (!place || !(asks || asksName)) return {config, assumesDefaults}
@@ -76,12 +83,13 @@ export function consumerFromFile(
   consumer: string | undefined,
   flags: ConsumerOptions,
   reporter: Reporter,
+  now: Date,
 ): NewConsumer {
   const {config} = file
   const hasOwnName = config.name || config.durable_name
   const name = consumer || (hasOwnName ? undefined : file.name)
   const named = name ? withName(config, name, flags.ephemeral) : config
-  const built = buildConsumer(reporter, named, flags)
+  const built = buildConsumer(reporter, named, flags, now)
   // `buildConsumer` gives this warning for the backoff of the file, but not for that of --backoff.
   const waitWarning = flags.backoff && describeReplacedWait(built)
   if (waitWarning) reporter.warn(waitWarning)

@@ -19,6 +19,7 @@ import {refuseIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
 import {Pull} from '#core/jetstream/consume/pull.ts'
 import {Push} from '#core/jetstream/consume/push.ts'
 import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
+import {byServerClock} from '#core/jetstream/read/position.ts'
 import {deliverPolicy} from '#core/jetstream/read/temporary.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -100,7 +101,7 @@ async function createDurable(
   name: string,
   flags: SubscribeFlags,
 ) {
-  const start = startFromFlags(flags)
+  const start = await byServerClock(api, stream, startFromFlags(flags))
   // The server requires a filter for the deliver policy last_per_subject.
   const filter = 'lastPerSubject' in start ? {filter_subject: '>'} : {}
   const config = {

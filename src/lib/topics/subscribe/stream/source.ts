@@ -8,6 +8,7 @@ import {streamNames} from '#core/jetstream/api/streams.ts'
 import {checkSequence, warnIfBeyond} from '#core/jetstream/read/check-sequence.ts'
 import {stateIfPermitted} from '#core/jetstream/read/method.ts'
 import type {Start} from '#core/jetstream/read/position.ts'
+import {byServerClock, toAge} from '#core/jetstream/read/position.ts'
 import type {Slice} from '#core/jetstream/read/slice.ts'
 import {duration, goDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -84,7 +85,8 @@ export async function planSlice(
   }
 
   const headersOnly = flags['headers-only'] || flags['subjects-only']
-  const slice = {stream, subjects, start: startFromFlags(flags), headersOnly, state}
+  const start = await byServerClock(api, stream, startFromFlags(flags), state)
+  const slice = {stream, subjects, start, headersOnly, state}
   if (!flags['terminate-at-end']) return slice
   if (state) return {...slice, end: state.lastSequence}
   // This sets `end`, and `state` if the user may read it.
@@ -101,7 +103,7 @@ export function startFromFlags(flags: SubscribeFlags): Start {
   if (flags.last) return {last: true}
   if (flags['last-per-subject']) return {lastPerSubject: true}
   if (flags.new) return {new: true}
-  if (flags.since !== undefined) return {time: Date.now() - flags.since}
+  if (flags.since !== undefined) return toAge(flags.since)
   return {sequence: flags['start-sequence'] ?? 1}
 }
 
