@@ -11,7 +11,7 @@ import {
   mayBeEmpty,
   withDefaultInHelp,
 } from '#core/flags/flags.ts'
-import {warnOfFileBody} from '#core/message/body-notes.ts'
+import {resolveFileBody} from '#core/message/body-notes.ts'
 import {describeDraining, drainFlags} from '#core/message/drain.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
 import {type Message, parseHeaders} from '#core/message/headers.ts'
@@ -80,9 +80,9 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
     checkSubject(args.subject, 'subject', {wildcards: true})
     warnOfUnlikelySubjects([args.subject], this.reporter)
     if (flags.queue !== '') checkQueue(flags.queue)
-    warnOfFileBody(args.body, 'argument', this.reporter)
+    const body = resolveFileBody(args.body, 'argument')
     const encoder = await this.codecs.encoder(flags)
-    const answer = compileAnswer({...flags, body: args.body, encoder}, this.reporter)
+    const answer = compileAnswer({...flags, body, encoder}, this.reporter)
 
     // A fixed body that does not fit its schema is a mistake in the command line, so encode it once
     // for the error. With a wildcard the subject is not known yet, which can select the schema.

@@ -2,7 +2,7 @@ import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, header, mayBeEmpty} from '#core/flags/flags.ts'
-import {warnOfFileBody} from '#core/message/body-notes.ts'
+import {resolveFileBody} from '#core/message/body-notes.ts'
 import {parseHeaders} from '#core/message/headers.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {renderRoute} from '#topics/trace/render.ts'
@@ -38,10 +38,10 @@ export default class Trace extends NatsCommand {
   /** Also printed with exit codes 4 and 7. Times are those of each server's clock. */
   async run() {
     const {args, flags} = await this.parse(Trace)
-    const {subject, payload = ''} = args
+    const {subject} = args
     const {deliver = false} = flags
     checkSubject(subject)
-    warnOfFileBody(payload, 'argument', this.reporter)
+    const payload = resolveFileBody(args.payload ?? '', 'argument')
 
     const headers = parseHeaders(flags.header)
     const reserved = headers.find(([name]) => RESERVED.test(name))

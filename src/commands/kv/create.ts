@@ -34,7 +34,7 @@ export default class KvCreate extends NatsCommand {
       ? await createExpiringValue(bucket, key, value, {ttl: flags.ttl, headers}, this.reporter)
       : (await createValue(bucket, key, value, {headers})).revision
 
-    if (isLiteral(args.value)) this.log(args.value)
+    if (isLiteral(args.value)) this.log(given.toString())
     return {bucket: bucket.name, key, revision}
   }
 }

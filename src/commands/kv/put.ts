@@ -30,7 +30,7 @@ export default class KvPut extends NatsCommand {
       ? await putExpiringValue(bucket, key, value, {...options, ttl: flags.ttl}, this.reporter)
       : await putValue(bucket, key, value, options)
 
-    if (isLiteral(args.value)) this.log(args.value)
+    if (isLiteral(args.value)) this.log(given.toString())
     return {bucket: bucket.name, key, revision}
   }
 }

@@ -44,7 +44,7 @@ ${RENEWAL_NOTE}`
       ? await putExpiringValue(bucket, key, value, {...options, ttl: flags.ttl}, this.reporter)
       : await putValue(bucket, key, value, options)
 
-    if (isLiteral(args.value)) this.log(args.value)
+    if (isLiteral(args.value)) this.log(given.toString())
     return {bucket: bucket.name, key, revision}
   }
 }

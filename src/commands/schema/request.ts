@@ -5,7 +5,7 @@ import {NatsCommand} from '#core/command.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {Args, examples, Flags, mayBeEmpty, textOrNoneFlag} from '#core/flags/flags.ts'
-import {warnOfFileBody} from '#core/message/body-notes.ts'
+import {resolveFileBody} from '#core/message/body-notes.ts'
 import {Requester} from '#core/message/requester.ts'
 import {openStdin, readBody} from '#core/message/stdin.ts'
 import {checkSubject} from '#core/message/subject.ts'
@@ -38,7 +38,7 @@ export default class SchemaRequest extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(SchemaRequest)
     const subject = checkSubject(args.subject)
-    warnOfFileBody(args.body, 'dash', this.reporter)
+    args.body = resolveFileBody(args.body, 'dash')
     const {timeout} = await this.settings()
     const nc = await this.connect()
     const body =

@@ -9,7 +9,7 @@ import {
   textOrNoneFlag,
   withDefaultInHelp,
 } from '#core/flags/flags.ts'
-import {warnOfFileBody} from '#core/message/body-notes.ts'
+import {resolveFileBody} from '#core/message/body-notes.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
 import type {Message} from '#core/message/headers.ts'
 import {encodeRecord, type MessageRecord} from '#core/message/record.ts'
@@ -63,7 +63,7 @@ Instances with the same name share the requests. Headers of the reply identify t
     const endpoints = [
       ...new Set(flags.endpoint.map((endpoint) => checkServiceName('--endpoint', endpoint))),
     ]
-    warnOfFileBody(args.body, 'argument', this.reporter)
+    args.body = resolveFileBody(args.body, 'argument')
 
     // The Go client accepts NAME=VALUE for this command only. It becomes NAME:VALUE here.
     const header = flags.header?.map((text) => text.replace(/^([^:=]+)=/, '$1:'))

@@ -56,10 +56,9 @@ test.each(['reply a* x', 'traffic a*', 'events --subjects a*'])(
 )
 
 test.each(['reply a', 'service serve a', 'service request b c', 'trace a', 'schema request b'])(
-  '%s warns of @FILE',
+  '%s refuses @FILE',
   async (line) => {
-    const running = nats.start([...line.split(' '), `@${import.meta.filename}`])
-    await running.waitFor('stderr', /is sent as text; to send the file/)
+    await nats.fails([...line.split(' '), `@${import.meta.filename}`], 2, 'would be sent as text')
   },
 )
 

@@ -1,5 +1,8 @@
 import {statSync} from 'node:fs'
+import {followsGoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
+import {readNamedText} from '#core/os/files.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isInputTerminal} from '#core/output/terminal.ts'
 
@@ -10,16 +13,25 @@ const REPLACEMENTS = {
   argument: (file: string) => `"$(cat ${file})"`,
 }
 
-/** curl reads a file for `@order.json`. Here it is text, which scripts may rely on. */
-export function warnOfFileBody(
-  body: string | undefined,
+/**
+ * The body for an argument. curl and the Go client read a file for `@order.json`. Here that would
+ * depend on the files in the working folder, so it is only done with NATS_COMPAT=go.
+ *
+ * @throws UsageError if it names a file that exists
+ */
+export function resolveFileBody<Body extends string | undefined>(
+  body: Body,
   way: keyof typeof REPLACEMENTS,
-  reporter: Reporter,
-): void {
-  if (!body?.startsWith('@') || !isFile(body.slice(1))) return
+): Body | string {
+  if (!body?.startsWith('@') || !isFile(body.slice(1))) return body
 
-  const replacement = REPLACEMENTS[way](quoteForShell(body.slice(1)))
-  reporter.warn(`${quote(body)} is sent as text; to send the file, replace it with ${replacement}`)
+  const file = body.slice(1)
+  // The Go client takes the lines of the file, without their ends.
+  if (followsGoClient()) return readNamedText(file).replace(/\r?\n$/, '')
+  throw new UsageError(
+    `${quote(body)} names a file, but would be sent as text`,
+    `to send the file, replace it with ${REPLACEMENTS[way](quoteForShell(file))}`,
+  )
 }
 
 function isFile(path: string): boolean {

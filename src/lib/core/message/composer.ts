@@ -11,7 +11,7 @@ import {CliError} from '#core/base/errors.ts'
 import {parseJson, toJson} from '#core/base/json.ts'
 import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {warnOfFileBody} from './body-notes.ts'
+import {resolveFileBody} from './body-notes.ts'
 import type {decodeRecord, RecordedMessage} from './decode-record.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
 import {type HeaderList, type Message, parseHeaders} from './headers.ts'
@@ -101,7 +101,7 @@ export class Composer {
     this.fromStdin = framing === 'ndjson' || readsStdin(body, forceStdin)
     this.hasOneBody = !this.fromStdin || framing === 'eof'
     this.subject = subject === undefined ? undefined : compileSubject(subject)
-    const bodyArgument = this.fromStdin ? '' : (body ?? '')
+    const bodyArgument = this.fromStdin ? '' : resolveFileBody(body ?? '', 'stdin')
     this.body = templates
       ? compileBodyTemplate(options.reporter, bodyArgument)
       : literal(bodyArgument)
@@ -113,7 +113,6 @@ export class Composer {
       !this.fromStdin &&
       ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
 
-    if (!this.fromStdin) warnOfFileBody(body, 'stdin', options.reporter)
     if (this.subject && !this.subject.dynamic) {
       checkSubject(this.subject.render({count: 1}), 'subject')
     }

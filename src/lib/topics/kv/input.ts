@@ -5,7 +5,7 @@ import {quoteForShell} from '#core/base/text.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
-import {warnOfFileBody} from '#core/message/body-notes.ts'
+import {resolveFileBody} from '#core/message/body-notes.ts'
 import {isStdinPipe, openStdin, readBody} from '#core/message/stdin.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isInputTerminal} from '#core/output/terminal.ts'
@@ -42,8 +42,7 @@ export async function readValue(
   reporter: Reporter,
   {onlyCreates = false} = {},
 ) {
-  warnOfFileBody(args.value, 'stdin', reporter)
-  if (isLiteral(args.value)) return Buffer.from(args.value)
+  if (isLiteral(args.value)) return Buffer.from(resolveFileBody(args.value, 'stdin'))
 
   const isStrict = !followsGoClient()
   if (isStrict && args.value === '') refuseOpenInput()
