@@ -1,10 +1,11 @@
-import {UsageError} from '#core/base/errors.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {PRINT_CONTRADICTIONS, printEntryFlags} from '#core/codecs/flags.ts'
 import type {Printing} from '#core/codecs/printing.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, sequenceFlag} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {FROM_REPLICA} from '#core/jetstream/read/get.ts'
 import {hasWildcard} from '#core/message/subject.ts'
 import {patternArg} from '#topics/kv/arguments.ts'
 import {type EntryRecord, renderEntry, toRecord} from '#topics/kv/entry.ts'
@@ -39,10 +40,12 @@ For a key with wildcards the newest value of each matching key is shown; with --
     const printing = await this.codecs.printing(flags, 'entry')
     if (hasWildcard(key)) return this.getMany(bucket, key, flags, printing)
 
-    const found = await readShownValue(await this.jetstream(), bucket, key, {
+    const {entry: found, timeout} = await readShownValue(
+      await this.jetstream(),
+      bucket,
+      key,
       revision,
-      reporter: this.reporter,
-    })
+    )
 
     const {format, decoder} = printing
     const entry = decodeEntry(found, decoder)
@@ -51,6 +54,12 @@ For a key with wildcards the newest value of each matching key is shown; with --
     else this.log(() => renderEntry(entry))
 
     decoder?.finish(toRecord(entry))
+    if (timeout) {
+      throw new CliError(`${timeout.message}: ${FROM_REPLICA}`, {
+        exitCode: ExitCode.Partial,
+        result: toRecord(entry),
+      })
+    }
     return toRecord(entry)
   }
 

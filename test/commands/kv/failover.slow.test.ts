@@ -80,7 +80,7 @@ test('successive kv updates leave no gap when a bucket loses its leader', async 
   expect(values.length).toBeGreaterThanOrEqual(21 - unconfirmed)
 })
 
-test('kv get reads a value from a replica without a leader, and warns that it may be old', async () => {
+test('kv get reads a value from a replica without a leader, and exits with 9', async () => {
   const kv = await create('REPLICA', 1)
   await kv.put('k', 'v')
   const leader = await leaderOf('REPLICA')
@@ -105,6 +105,6 @@ test('kv get reads a value from a replica without a leader, and warns that it ma
 
   const {stdout, stderr, code} = await first.nats('kv get REPLICA k --raw --timeout 1s')
   for (const server of others) await server.restart()
-  expect({stdout, code}).toEqual({stdout: 'v', code: 0})
+  expect({stdout, code}).toEqual({stdout: 'v', code: 9})
   expect(stderr).toContain('the value comes from a replica, and may be outdated')
 })

@@ -27,6 +27,15 @@ beforeAll(async () => {
   await as('admin').each(['kv add B --history 5', 'kv put B k 1', 'kv put B k 2'])
 })
 
+test('a user who may not read the settings finds the keys of a mirror', async () => {
+  await as('admin')('kv add NEAR --mirror B --history 5')
+  await expect.poll(async () => (await as('admin')('kv get NEAR k --raw')).stdout).toBe('2')
+  expect(await as('noinfo')('kv get NEAR k --raw')).toMatchObject({code: 0, stdout: '2'})
+  expect((await as('noinfo')('kv get NEAR k --raw --revision 1')).stdout).toBe('1')
+  await as('noinfo').fails('kv get NEAR other', 3, 'not found')
+  await as('noinfo').fails('kv get B other', 3, 'not found')
+})
+
 test.each([
   ['noinfo', 'kv get B k --raw', '2'],
   ['noget', 'kv get B k --raw', '2'],

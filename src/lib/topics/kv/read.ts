@@ -7,11 +7,10 @@ import {LargeResponseError} from '#core/jetstream/api/response-size.ts'
 import {toStreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
-import {getFromReplica, warnOfReplica} from '#core/jetstream/read/get.ts'
+import {getFromReplica} from '#core/jetstream/read/get.ts'
 import {type Fetched, Getter} from '#core/jetstream/read/getter.ts'
 import {prepareGet} from '#core/jetstream/read/prepare-get.ts'
 import type {MessageQuery} from '#core/jetstream/read/stored-message.ts'
-import type {Reporter} from '#core/output/reporter.ts'
 import {type Entry, entryFromFrame} from './entry.ts'
 
 /** The newest entry of a key, perhaps a delete marker; undefined if it has none. */
@@ -33,16 +32,17 @@ export const getValue = async (
 
 /**
  * Like `getValue`, for commands that only show the value: without a leader, it is read from a
- * replica, with a warning that it may be old.
+ * replica or a mirror.
  *
+ * @returns with `timeout` if the bucket has not answered, so that the entry may be old
  * @throws as Bucket.open and getValue
  */
 export async function readShownValue(
   api: JetStreamApi,
   name: string,
   key: string,
-  {revision = 0, reporter}: {revision?: Integer; reporter: Reporter},
-): Promise<Entry> {
+  revision: Integer = 0,
+): Promise<{entry: Entry; timeout?: CliError}> {
   // To save a round trip, the get is sent together with the request for the bucket's information.
   // So it has to assume that the keys have the prefix of an ordinary bucket.
   const assumed = Bucket.assume(api, name)
@@ -53,8 +53,12 @@ export async function readShownValue(
     // `info` is missing if the user may not read it.
     const bucket = info ? Bucket.of(api, info) : assumed
     // A mirror has the subjects of its origin, so the get that was sent is of no use.
-    if (bucket.prefix !== assumed.prefix) return await getValue(bucket, key, revision)
-    return requireValue(bucket, await awaitEntry(bucket, get()), key, revision)
+    if (bucket.prefix !== assumed.prefix) return {entry: await getValue(bucket, key, revision)}
+
+    const found = await awaitEntry(bucket, get())
+    const mirror = found || info ? undefined : await findAsMirror(assumed, key)
+    if (mirror) return {entry: await getValue(mirror, key, revision)}
+    return {entry: requireValue(bucket, found, key, revision)}
   } catch (error) {
     // A stream without a leader does not respond. A response that is too large for a leaf node also
     // ends in a timeout, but has nothing to do with the leader.
@@ -63,10 +67,18 @@ export async function readShownValue(
     const found = await awaitEntry(assumed, getFromReplica(api, assumed.stream, query)).catch(
       () => undefined,
     )
-    if (!found) throw error
-    warnOfReplica(reporter, error)
-    return requireValue(assumed, found, key, revision)
+    // A replica that is behind cannot show that a key is missing.
+    if (found?.key !== key || found.operation !== 'PUT') throw error
+    return {entry: found, timeout: error}
   }
+}
+
+/** For a user who may not read the settings: the bucket, if it has a key under another bucket's name. */
+async function findAsMirror({api, name, stream, prefix}: Bucket, key: string) {
+  const query = {last_by_subj: `$KV.*.${key}`}
+  const message = await getFromReplica(api.asOptional, stream, query).catch(() => undefined)
+  const found = message?.frame.subject.slice(0, -key.length)
+  return found && found !== prefix ? Bucket.assume(api, name, found) : undefined
 }
 
 const buildQuery = (bucket: Bucket, key: string, revision: Integer): MessageQuery =>

@@ -60,8 +60,9 @@ export const Bucket = {
   /** @param prefix reads keys under another prefix than the configuration implies */
   of: (api: JetStreamApi, info: StreamInfo, prefix?: string): Bucket =>
     bucketWith(api, toBucketName(KV, info.config.name)!, info, prefix),
-  /** Assumes an ordinary bucket, without looking it up. */
-  assume: (api: JetStreamApi, name: string): Bucket => bucketWith(api, name),
+  /** Assumes an ordinary bucket, or one with this prefix, without looking it up. */
+  assume: (api: JetStreamApi, name: string, prefix?: string): Bucket =>
+    bucketWith(api, name, undefined, prefix),
 }
 
 /**

@@ -113,7 +113,7 @@ const warnedOfReplica = new WeakSet<Reporter>()
  *
  * @param cause why the leader has not answered
  */
-export function warnOfReplica(reporter: Reporter, cause: Error): void {
+function warnOfReplica(reporter: Reporter, cause: Error): void {
   if (warnedOfReplica.has(reporter)) return
   warnedOfReplica.add(reporter)
   reporter.inform(`${cause.message}: ${FROM_REPLICA}`)
