@@ -236,9 +236,20 @@ test('--kv-compact keeps the newest revision of each existing key', async () => 
   expect(await run('kv get CONFIG theme --raw')).toBe('dark')
 })
 
+test.each([
+  ['--payload-match .', 4],
+  ['--payload-match . --kv-compact', 1],
+])('%s leaves deleted keys deleted', async (flags, kept) => {
+  const {edit, run} = await prepareBucket()
+  const {report} = await edit('KV_CONFIG', flags)
+  expect(report).toMatchObject({messages_kept: kept, tombstones_removed: 1})
+  expect(report.warnings ?? []).toEqual([])
+  expect(await run('kv ls CONFIG')).toBe('theme\n')
+})
+
 test('a filter that drops delete markers is reported', async () => {
   const {edit} = await prepareBucket()
-  const {report} = await edit('KV_CONFIG', '--payload-match .')
+  const {report} = await edit('KV_CONFIG', '--exclude-header KV-Operation')
   expect(report.tombstones_removed).toBe(2)
   expect(report.warnings).toEqual(['without 2 delete markers, deleted keys may reappear'])
 })

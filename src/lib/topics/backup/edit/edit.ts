@@ -112,7 +112,7 @@ class EditedCopy {
         before: description.config,
         config,
         restored,
-        droppedMarkers,
+        droppedMarkers: selection.excludesMarkers ? droppedMarkers : 0,
         droppedChunks,
         flags,
       }),

@@ -34,10 +34,14 @@ export class Selection {
   }
   /** Delete markers of a bucket that a header or payload filter dropped. */
   droppedMarkers = 0
+  /** Whether --exclude-header names the header of delete markers. */
+  readonly excludesMarkers: boolean
   /** Dropped chunks of objects, whose subjects begin with `$O.BUCKET.C.`. */
   droppedChunks = 0
   /** The number and the total length of the subjects that the first pass had to remember. */
   readonly subjectState = {keys: 0, bytes: 0}
+  /** Each pass has its own filter, which remembers the keys that have passed. */
+  private readonly firstFilter: MessageFilter
   private readonly filter: MessageFilter
   private readonly isBucket: boolean
   private readonly isCompacting: boolean
@@ -47,8 +51,13 @@ export class Selection {
 
   /** @throws UsageError for --kv-compact on another stream */
   constructor(filter: MessageFilter, flags: EditFlags, config: StreamConfig) {
-    this.filter = filter
     this.isBucket = config.name.startsWith('KV_')
+    this.excludesMarkers =
+      flags['exclude-header']?.some((text) => MARKER_HEADER.test(text)) ?? false
+    const needsMarkers =
+      this.isBucket && !this.excludesMarkers && CONTENT_FLAGS.some((name) => flags[name])
+    this.firstFilter = needsMarkers ? keepMarkers(filter) : filter
+    this.filter = needsMarkers ? keepMarkers(filter) : filter
     this.isCompacting = flags['kv-compact'] === true
     this.keptPerSubject = this.isCompacting ? 1 : flags['last-per-subject']
 
@@ -66,7 +75,7 @@ export class Selection {
 
   /** Takes a message of the first pass. */
   count(message: ArchivedMessage): void {
-    if (this.filter(message)) return
+    if (this.firstFilter(message)) return
 
     const subject = getExactSubject(message)
     const count = this.remaining.get(subject) ?? 0
@@ -84,8 +93,7 @@ export class Selection {
 
     this.dropped[reason]++
     if (/^\$O\.[^.]+\.C\./.test(message.subject)) this.droppedChunks++
-    const isByContent = reason === 'header' || reason === 'payload'
-    if (isByContent && this.isBucket && isDeleteMarker(message)) this.droppedMarkers++
+    if (isByContent(reason) && this.isBucket && isDeleteMarker(message)) this.droppedMarkers++
     return false
   }
 
@@ -100,6 +108,27 @@ export class Selection {
     this.remaining.set(subject, newer)
     if (this.isCompacting) return newer > 0 || isDeleteMarker(message) ? 'kv_compact' : undefined
     return newer >= this.keptPerSubject ? 'last_per_subject' : undefined
+  }
+}
+
+const CONTENT_FLAGS = [
+  'header',
+  'exclude-header',
+  'payload-match',
+  'exclude-payload-match',
+] as const
+const MARKER_HEADER = /^(KV-Operation|Nats-Marker-Reason)(:|$)/i
+
+const isByContent = (reason?: string): boolean => reason === 'header' || reason === 'payload'
+
+/** Lets the delete markers of a key pass after one of its values, or the key would be back. */
+function keepMarkers(filter: MessageFilter): MessageFilter {
+  const keptKeys = new Set<string>()
+  return (message) => {
+    const reason = filter(message)
+    const key = getExactSubject(message)
+    if (!reason) keptKeys.add(key)
+    return isByContent(reason) && keptKeys.has(key) && isDeleteMarker(message) ? undefined : reason
   }
 }
 

@@ -7,6 +7,7 @@ type EditResult = {
   before: StreamConfig
   config: StreamConfig
   restored: StreamState
+  /** Those that may belong to keys in the copy. */
   droppedMarkers: number
   droppedChunks: number
   flags: EditFlags
