@@ -2,7 +2,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {accountInfo, type AccountInfo as JetStreamInfo} from '#core/jetstream/api/requirements.ts'
 import {renderRecord} from '#core/output/layout/record.ts'
-import {accountSections, accountWarnings, identify, identitySections} from '#topics/account/info.ts'
+import {accountSections, identify, identitySections, listNearLimits} from '#topics/account/info.ts'
 
 export default class AccountInfo extends NatsCommand {
   readonly impact = 'reads'
@@ -33,7 +33,7 @@ export default class AccountInfo extends NatsCommand {
     } else {
       const sections = accountSections(jetstream as JetStreamInfo, identity.max_payload)
       this.log(`${renderRecord('Account Information', [...head, ...sections])}\n`)
-      for (const warning of accountWarnings(jetstream as JetStreamInfo)) {
+      for (const {text: warning} of listNearLimits(jetstream as JetStreamInfo)) {
         this.reporter.warnUnlessJson(warning)
       }
     }

@@ -105,8 +105,14 @@ test('lint reports that the account is near its limits, as server doctor does', 
   expect((await small('lint --check account')).stdout).toBe(
     'All is well: 1 stream, 0 consumers, 1 check\n',
   )
-  await store([{subject: 's.x', body: Buffer.alloc(9500)}])
+  await store(Array.from({length: 40}, () => ({subject: 's.x', body: Buffer.alloc(215)})))
   expect((await small('lint --check account')).stdout).toMatch(
     /^WARNING Accounts near .*\n.*\n {2}the account: memory: 9\.\d KiB of/,
   )
+
+  await small.fails('pub s.x "{{Random 215 215}}" --jetstream --count 10', 9, 'resource limits')
+  expect(await small('lint --check account')).toMatchObject({
+    code: 10,
+    stdout: expect.stringMatching(/^CRITICAL .*new messages are refused/s),
+  })
 })

@@ -72,8 +72,8 @@ function tierSections(name: string, usage: Usage): Section[] {
   ]
 }
 
-/** Warnings for limits that are almost reached. */
-export function accountWarnings(info: AccountInfo): string[] {
+/** Limits that are almost reached. `freeBytes` is what can still be stored in memory or on disk. */
+export function listNearLimits(info: AccountInfo) {
   const usageByTier: [string, Usage][] = info.tiers ? listTiers(info) : [['', info]]
   return usageByTier.flatMap(([name, usage]) => {
     const limits = usage.limits ?? {}
@@ -96,7 +96,9 @@ export function accountWarnings(info: AccountInfo): string[] {
     return resources.flatMap(([what, used, limit, show]) => {
       if (!limit || !isNearLimit(used, limit)) return []
       const where = name ? ` in tier ${name}` : ''
-      return [`${what}${where}: ${show(used)} of ${show(limit)} are used or reserved`]
+      const text = `${what}${where}: ${show(used)} of ${show(limit)} are used or reserved`
+      const freeBytes = what === 'streams' ? Infinity : Number(limit) - Number(usage[what] ?? 0)
+      return [{what, text, freeBytes}]
     })
   })
 }

@@ -25,8 +25,8 @@ import {
 } from '#core/output/layout/findings.ts'
 import type {Text} from '#core/output/sanitize.ts'
 import {collectAnswers, describeFaults, type Servers} from '#core/system-api/servers.ts'
-import {accountWarnings} from '#topics/account/info.ts'
 import {describeOpenMonitoring, readVariables} from '../server-facts.ts'
+import {AccountLimitCheck} from './account-limits.ts'
 import {completeAdvice} from './advice/complete.ts'
 import {
   ACCOUNT_CHECKS,
@@ -119,6 +119,7 @@ async function lintStreams(
   const streamChecks = checks.filter((check): check is StreamCheckName => check in LINT_CHECKS)
   const found: {problem: LintFinding; facts: StreamFacts}[] = []
   const limitedConsumers: LimitedConsumer[] = []
+  const accountLimits = new AccountLimitCheck()
 
   const {unreachable, failures, unchecked, ...counts} = await inspectStreams(
     api,
@@ -126,6 +127,7 @@ async function lintStreams(
     checks,
     (facts, {cluster}) => {
       limitedConsumers.push(...listLimitedConsumers(facts.stream.config.name, facts.consumers))
+      accountLimits.addStream(facts.stream)
       const problems = mergeReplicaProblems(findProblems(facts, streamChecks, options), cluster)
       for (const problem of problems) found.push({problem, facts})
     },
@@ -158,10 +160,11 @@ async function lintStreams(
 
   if (checks.includes('account')) {
     if (!account) unchecked.push('cannot check the limits of the account without its information')
-    for (const evidence of accountWarnings(account ?? {})) {
+    for (const {severity, evidence} of accountLimits.findProblems(account ?? {})) {
       const problem = {object: 'the account', evidence, commands: [['account', 'info']]}
       findings.push({
         ...toFinding('account', problem, options),
+        severity,
         ways: [{text: ACCOUNT_LIMITS_ADVICE}],
       })
     }
