@@ -33,7 +33,19 @@ export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz>
     ),
   }
   static override contradictions = [
-    {archive: ['limit', 'offset', 'js-enabled', 'server-only', 'account', 'details', 'no-details']},
+    {
+      archive: [
+        'limit',
+        'offset',
+        'js-enabled',
+        'server-only',
+        'account',
+        'stream',
+        'consumer',
+        'details',
+        'no-details',
+      ],
+    },
   ]
 
   async run() {

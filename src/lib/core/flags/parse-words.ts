@@ -74,7 +74,10 @@ export async function parseWords(
       ...tokens.flatMap((token) => checkForMisreadValue(token, flags) ?? []).map(toWarning),
     )
     const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
-    if (hasEmptyPlacement(command, parsed)) reporter.warn(EMPTY_PLACEMENT)
+    if (hasEmptyPlacement(command, parsed)) {
+      if (!followsGoClient()) throw new UsageError(EMPTY_PLACEMENT, REMOVE_PLACEMENT)
+      reporter.warn(`${EMPTY_PLACEMENT}; ${REMOVE_PLACEMENT}`)
+    }
     if (command.keepsSettings && followsGoClient()) {
       const {dropGoDefaults} = await import('./go-defaults.ts')
       // The typed values count: `unlimited` has become -1 in `tokens`, but must not be dropped.
@@ -91,8 +94,9 @@ export async function parseWords(
   }
 }
 
-const EMPTY_PLACEMENT =
-  'an empty --tag or --cluster is ignored; to remove the placement, run `nats stream edit STREAM --config FILE` with {"placement": null} in the file. The stream of a bucket is KV_NAME or OBJ_NAME'
+const EMPTY_PLACEMENT = 'an empty --tag or --cluster does not change the placement'
+const REMOVE_PLACEMENT =
+  'to remove the placement, run `nats stream edit STREAM --config FILE` with {"placement": null} in the file. The stream of a bucket is KV_NAME or OBJ_NAME'
 
 /** Whether an edit has `--tag ''` or `--cluster ''`. `dropEmpty` leaves these only in `raw`. */
 const hasEmptyPlacement = ({id}: Declaration, {raw}: Interfaces.ParserOutput): boolean =>

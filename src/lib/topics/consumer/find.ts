@@ -1,6 +1,8 @@
 // Each flag that is given adds a test to a `Criteria`. --invert negates each test, or uses the
 // third argument of `add` instead. There are two sets of tests, because the state of an offline
 // consumer is unknown: it is found only if `byState` has no test.
+
+import {followsGoClient} from '#core/base/compat.ts'
 import {Condition} from '#core/expression/condition.ts'
 import {NOW} from '#core/expression/now.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
@@ -27,13 +29,16 @@ export const findFlags = {
     summary: 'Only consumers with a client: a bound subscription, or a waiting pull request',
   }),
   waiting: countFlag({
-    summary: 'Only consumers with waiting pull requests, but fewer than this; inverted: more',
+    summary:
+      'Only consumers with waiting pull requests, but fewer than this (0: none); inverted: more',
   }),
   'ack-pending': countFlag({
-    summary: 'Only consumers with pending acknowledgements, but fewer than this; inverted: more',
+    summary:
+      'Only consumers with pending acknowledgements, but fewer than this (0: none); inverted: more',
   }),
   pending: countFlag({
-    summary: 'Only consumers with unprocessed messages, but fewer than this; inverted: more',
+    summary:
+      'Only consumers with unprocessed messages, but fewer than this (0: none); inverted: more',
   }),
   idle: durationFlag({summary: 'Only consumers that delivered nothing for this long'}),
   created: durationFlag({summary: 'Only consumers that were created at least this long ago'}),
@@ -77,9 +82,9 @@ export function consumerFilter(
     ({push_bound, num_waiting = 0}) => push_bound === true || num_waiting > 0,
   )
   for (const [flag, field] of COUNTS) {
-    byState.addBelow(options[flag], (info) => info[field] ?? 0)
-    if (options[flag] !== 0) continue
-    reporter.warn(`--${flag} 0 is ignored; to filter by 0, use --expression 'state.${field} == 0'`)
+    // The Go client takes 0 for no filter.
+    if (options[flag] === 0 && followsGoClient()) reporter.warn(`--${flag} 0 is ignored`)
+    else byState.addBelow(options[flag], (info) => info[field] ?? 0)
   }
   const isIdle = (info: ConsumerInfo, time: number) =>
     serverClock(info) - Date.parse(info.delivered?.last_active ?? info.created) >= time

@@ -40,6 +40,9 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountMappingsAdd)
+    if (flags.config !== undefined && args.source !== undefined) {
+      throw new UsageError('--config cannot be used with SOURCE and TARGET', 'give one of them')
+    }
     const added =
       flags.config === undefined
         ? await mappingFromArgs(args)

@@ -36,12 +36,11 @@ export class Criteria<T> {
     )
   }
 
-  /** Adds a filter for a count between 0 and `limit`, exclusive. Inverted, it is above `limit`. */
+  /** Adds a filter for a count between 0 and `limit`, exclusive, or of 0 for the limit 0. Inverted, it is above `limit`. */
   addBelow(limit: number | undefined, count: (item: T) => Integer): void {
-    // A limit of 0 adds no filter.
     this.add(
-      limit || undefined,
-      (item, limit) => count(item) > 0 && count(item) < limit,
+      limit,
+      (item, limit) => (limit === 0 ? count(item) === 0 : count(item) > 0 && count(item) < limit),
       (item, limit) => count(item) > limit,
     )
   }
