@@ -23,6 +23,24 @@ test('request finds an endpoint that only some instances have', async () => {
   }
 })
 
+test.each([undefined, null])(
+  '--all waits for each instance with the queue group %s',
+  async (group) => {
+    const name = `plain${++count}`
+    const endpoints = [{name: 'flush', subject: `${name}.flush`, queue_group: group}]
+    for (const id of ['a', 'b', 'c']) {
+      const info = {type: 'io.nats.micro.v1.info_response', name, id, version: '1.0.0', endpoints}
+      nc.subscribe(`$SRV.INFO.${name}`, {
+        callback: (_, request) => void request.respond(JSON.stringify(info)),
+      })
+      nc.subscribe(`${name}.flush`, {callback: (_, request) => void request.respond(id)})
+    }
+    await nc.flush()
+    const {stdout} = await nats(`service request ${name} flush x --all --raw`)
+    expect(stdout.split('\n').sort().join('')).toBe('abc')
+  },
+)
+
 test('request refuses ambiguous endpoints', async () => {
   await offer(nc, {name: 'twice'}, {'a.same': echo, 'b.same': echo})
   await nats.fails('service request twice same x', 2, 'name one by its subject: a.same, b.same')

@@ -21,6 +21,14 @@ async function prepare(config: object = {}) {
   return {stream, countPending}
 }
 
+test.each([
+  [{}, 'redelivery in 1s'],
+  [{backoff: [2e9, 9e9]}, 'it will be redelivered'],
+])('a worker announces a delay only if it knows it: %j', async (config, announced) => {
+  const {stream} = await prepare({max_deliver: 3, ...config})
+  await nats.fails(`consumer next ${stream} C --command false --nak-delay 1s`, 9, announced)
+})
+
 describe('a program of --command whose reader has exited', () => {
   /** Writes until that fails, which the first job does as well. */
   const write = 'trap "" PIPE; while echo job 2>/dev/null; do :; done'

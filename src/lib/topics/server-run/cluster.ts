@@ -5,6 +5,7 @@ import {CliError} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {poll} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
+import {getPage} from '#core/system-api/monitoring/http.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
 class ClusterNotFormed extends CliError {}
@@ -156,11 +157,15 @@ async function isRouted(servers: ClusterServer[]): Promise<boolean> {
   })
 }
 
+const PAGE_TIMEOUT_MS = 10_000
+
 /** Requests a monitoring page from each server. If a request fails, its page is `{}`. */
 const fetchPages = <Page>(servers: ClusterServer[], page: string): Promise<Page[]> =>
   Promise.all(
     servers.map(async ({httpUrl}) => {
-      const response = await fetch(`${httpUrl}/${page}`).catch(() => undefined)
-      return (response?.ok ? parsePlainJson(await response.text()) : {}) as Page
+      // The `fetch` of the executable would send these requests to HTTP_PROXY.
+      const options = {timeout: PAGE_TIMEOUT_MS, signal: new AbortController().signal}
+      const response = await getPage(new URL(`${httpUrl}/${page}`), options).catch(() => undefined)
+      return (response?.status === 200 ? parsePlainJson(response.text) : {}) as Page
     }),
   )

@@ -245,6 +245,8 @@ export class Worker implements MessageSink {
 
   private describeNak(job: Job): string {
     if (this.isLastDelivery(job)) return LAST_DELIVERY
+    // With a backoff, the delay also depends on the number of deliveries and the server's version.
+    if (this.consumer.info.config.backoff?.length) return 'it will be redelivered'
     return `redelivery in ${goDuration(this.options.nakDelay)}`
   }
 
