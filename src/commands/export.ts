@@ -1,9 +1,11 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
+import {MAX_APPLY_BYTES} from '#core/base/limits.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, force, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {makeFolder} from '#core/os/files.ts'
 import {writeReport} from '#core/os/output-file.ts'
+import {bytes} from '#core/output/human.ts'
 import {describeUnknown} from '#topics/apply/export/essential.ts'
 import {chooseExportFormat, splitIntoFiles} from '#topics/apply/export/export-files.ts'
 import {
@@ -73,7 +75,7 @@ export default class Export extends NatsCommand {
     for (const warning of found.flatMap(describeUnknown)) this.warn(warning)
     const wholeExport = format.describe(found)
     if (output === undefined) {
-      this.log(() => wholeExport.toYaml().trimEnd())
+      this.log(() => this.checkSize('the export', wholeExport.toYaml()).trimEnd())
       return wholeExport.content
     }
 
@@ -95,10 +97,20 @@ export default class Export extends NatsCommand {
     }
 
     if (isFolder) makeFolder(output)
-    for (const [path, text] of texts) writeReport(path, text, 0o644)
+    for (const [path, text] of texts) writeReport(path, this.checkSize(path, text), 0o644)
     this.notice(`Wrote ${describeStored(found)} to ${output}`)
     if (isFolder && !args.names) this.warnOfOtherFiles(output, [...files.keys()])
     return wholeExport.content
+  }
+
+  /** Warns if `apply` would refuse a text, and returns it. */
+  private checkSize(name: string, text: string): string {
+    if (Buffer.byteLength(text) > MAX_APPLY_BYTES) {
+      this.warn(
+        `${name} is larger than the ${bytes(MAX_APPLY_BYTES)} that apply reads; --output FOLDER/ writes a file for each stream`,
+      )
+    }
+    return text
   }
 
   /**

@@ -79,6 +79,9 @@ type ProgramResult = {
  */
 export const OUTPUT_LEFT_OPEN = 'a background process keeps its output open'
 
+/** No server accepts a larger message. */
+const MAX_OUTPUT_BYTES = 64 * 2 ** 20
+
 /**
  * Runs a program without a shell, with `input` as its stdin. Resolves when the program has exited
  * and its output is closed, or when `options.signal` is aborted. Never throws.
@@ -102,8 +105,18 @@ export async function runProgram(
         stdio: ['pipe', 'pipe', options.keepsStderr ? 'pipe' : 'inherit'],
         signal: options.signal,
       })
-      child.stdout!.on('data', (chunk) => stdoutChunks.push(chunk))
-      child.stderr?.on('data', (chunk) => stderrChunks.push(chunk))
+      let size = 0
+      const collectIn = (chunks: Buffer[]) => (chunk: Buffer) => {
+        size += chunk.length
+        if (size <= MAX_OUTPUT_BYTES) return void chunks.push(chunk)
+        stdoutChunks.length = 0
+        stderrChunks.length = 0
+        finish('its output is larger than 64 MiB')
+        child.kill()
+        for (const pipe of child.stdio) pipe?.destroy()
+      }
+      child.stdout!.on('data', collectIn(stdoutChunks))
+      child.stderr?.on('data', collectIn(stderrChunks))
       // Node also reports an abort here, after it has sent SIGTERM to the running program.
       child.on('error', (error: NodeJS.ErrnoException) =>
         finish(error.code === 'ENOENT' ? 'no such program' : error.message),

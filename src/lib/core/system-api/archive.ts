@@ -8,6 +8,7 @@ import yauzl, {type Entry, type ZipFile} from 'yauzl'
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
+import {tooLarge} from '#core/os/files.ts'
 import {withAccountId} from './account-id.ts'
 import {type AnswerFault, isFault, readAnswer, type ServerResponse} from './answer.ts'
 import {fromFolder, METADATA_FILE, parseMetadata, UNCLUSTERED} from './archive-format.ts'
@@ -304,6 +305,10 @@ export class Archive implements Servers {
   }
 
   private async readBytes(entry: Entry): Promise<Buffer> {
+    // The library fails if an entry has more than its declared size.
+    if (entry.uncompressedSize > MAX_ENTRY_BYTES) {
+      throw tooLarge(`${quote(entry.fileName)} in the archive`, MAX_ENTRY_BYTES)
+    }
     const stream = await promisify<Entry, NodeJS.ReadableStream>(this.zip.openReadStream).call(
       this.zip,
       entry,
@@ -313,5 +318,7 @@ export class Archive implements Servers {
     return Buffer.concat(chunks)
   }
 }
+
+const MAX_ENTRY_BYTES = 256 * 2 ** 20
 
 const toClusterName = (folder: string) => (folder === UNCLUSTERED ? '' : fromFolder(folder))

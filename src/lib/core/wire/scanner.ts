@@ -1,4 +1,4 @@
-import {notTheProtocol} from './fault.ts'
+import {notTheProtocol, ServerFault} from './fault.ts'
 
 const TAB = 9
 const LF = 10
@@ -10,6 +10,8 @@ const HMSG_TOKENS = 4
 /** A reply subject is one more. */
 const MAX_TOKENS = 5
 const MAX_SIZE = 64 * 1024 * 1024
+/** The longest line of the protocol, without the message that may follow it. */
+export const MAX_LINE_BYTES = 1024 * 1024
 
 /**
  * A received message, as offsets into `chunk`. All messages share one Frame, which is valid only
@@ -157,6 +159,9 @@ export class Scanner {
       // Its size is unknown until its first line is complete.
       const newline = chunk.indexOf(LF, at)
       to = newline < 0 ? chunk.length : newline + 1
+      if (partial.length + to - at > MAX_LINE_BYTES) {
+        throw new ServerFault('it sends a protocol line of more than 1 MiB')
+      }
       this.keepPartial(Buffer.concat([partial, chunk.subarray(at, to)]))
       if (newline < 0) return to
     }

@@ -15,6 +15,7 @@ import {resolveWithBun, tryAddresses} from './bun-connect.ts'
 import {BunSocket} from './bun-socket.ts'
 import {ClosedByPeer, checkInfo, ServerFault} from './fault.ts'
 import {openTunnel} from './http-proxy.ts'
+import {MAX_LINE_BYTES} from './scanner.ts'
 import {
   type ConnectStage,
   formatAddress,
@@ -28,7 +29,6 @@ import {
 
 /** Larger than the usual chunk of an object, so that most arrive whole. */
 const READ_BYTES = 256 * 1024
-const MAX_INFO_BYTES = 1024 * 1024
 
 /** The server does not support TLS, which the user requires. */
 export class NoTlsOffered extends Error {}
@@ -385,7 +385,7 @@ export class Transport implements NatsTransport {
       this.onEarlyData = (received) => {
         const end = received.indexOf('\r\n')
         const mayBeInfo = 'INFO'.startsWith(received.toString('latin1', 0, 4).toUpperCase())
-        if (end < 0 && mayBeInfo && received.length <= MAX_INFO_BYTES) return
+        if (end < 0 && mayBeInfo && received.length <= MAX_LINE_BYTES) return
 
         this.onEarlyData = undefined
         if (!mayBeInfo) return reject(new Error('it does not start with INFO'))

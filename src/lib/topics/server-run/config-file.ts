@@ -1,7 +1,8 @@
 // Reads a configuration of nats-server as its package `conf` does. It accepts more than the server,
 // which reports mistakes itself.
-import {readFileSync, statSync} from 'node:fs'
+import {statSync} from 'node:fs'
 import {dirname, join} from 'node:path'
+import {readWhole} from '#core/os/files.ts'
 
 /** A whole file, or a part of it in braces. */
 export type Block = {
@@ -40,7 +41,7 @@ export function readConfig(file: string, origin: Origin, depth = 0): Block {
   if (depth > MAX_INCLUDE_DEPTH) throw new Error(`${file} includes itself`)
 
   const include = (name: string) => readConfig(join(dirname(file), name), origin, depth + 1)
-  return new Parser(readFileSync(path, 'utf8'), origin.env, include).readBlock([])
+  return new Parser(readWhole(path).toString(), origin.env, include).readBlock([])
 }
 
 class Parser {

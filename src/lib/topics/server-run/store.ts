@@ -61,6 +61,8 @@ function readStore(config: string | undefined, reporter: Reporter): ConfiguredSt
   try {
     return readConfiguredStore(config, {env, locate: (path) => path})
   } catch (error) {
+    // The file is too large.
+    if (error instanceof CliError) throw error
     reporter.inform(`not checked whether ${config} sets store_dir: ${(error as Error).message}`)
     return undefined
   }

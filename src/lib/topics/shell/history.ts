@@ -8,6 +8,6 @@ export {remember, savedForm} from './saved-lines.ts'
 export const createLineEditor = (shell: Shell): LineEditor =>
   new LineEditor({
     prompt: `${shell.place}> `,
-    history: readSavedLines(shell.context),
+    history: readSavedLines(shell.context) ?? [],
     complete: (line) => shell.complete(line),
   })

@@ -1,5 +1,5 @@
 import {join} from 'node:path'
-import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
+import {MAX_FILE_SIZE, readTextIfExists, writePrivateFile} from '#core/os/files.ts'
 import {dataHome} from '#core/os/platform.ts'
 import {mayHaveSecret} from './secret-lines.ts'
 
@@ -12,12 +12,19 @@ const getHistoryFile = (context = ''): string =>
 /**
  * The saved lines, the newest first. Earlier versions saved more secrets, which the next change
  * removes.
+ *
+ * @returns undefined if the file is too large or cannot be read
  */
-export const readSavedLines = (context: string | undefined): string[] =>
-  (readTextIfExists(getHistoryFile(context)) ?? '')
-    .split('\n')
-    .filter((line) => line && !mayHaveSecret(line))
-    .reverse()
+export function readSavedLines(context: string | undefined): string[] | undefined {
+  try {
+    return (readTextIfExists(getHistoryFile(context)) ?? '')
+      .split('\n')
+      .filter((line) => line && !mayHaveSecret(line))
+      .reverse()
+  } catch {
+    return undefined
+  }
+}
 
 /**
  * A line as it is saved; undefined if it has a secret, begins with a space like in bash, or cannot
@@ -29,13 +36,14 @@ export function savedForm(line: string): string | undefined {
 }
 
 /**
- * Adds a line, unless it repeats the last one. A history that cannot be written is no reason to
- * stop.
+ * Adds a line, unless it repeats the last one, or such lines could make the file too large. A
+ * history that cannot be read or written is left as it is.
  */
 export function remember(context: string | undefined, line: string): void {
   const saved = savedForm(line)
   const lines = readSavedLines(context)
-  if (saved === undefined || lines[0] === saved) return
+  if (saved === undefined || !lines || lines[0] === saved) return
+  if (Buffer.byteLength(saved) >= MAX_FILE_SIZE / MAX_LINES) return
   try {
     writePrivateFile(
       getHistoryFile(context),

@@ -4,13 +4,13 @@
 //
 // `nats shell`, and commands that run programs, "keep" their context: they pass a copy of it in a
 // variable, so that it stays the same if its file or the selection changes.
-import {existsSync, lstatSync, readdirSync, readFileSync} from 'node:fs'
+import {existsSync, lstatSync, readdirSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
-import {isMissing, readTextIfExists} from '#core/os/files.ts'
+import {isMissing, readTextIfExists, readWhole} from '#core/os/files.ts'
 import {configFolder, fileKey, homeFolder} from '#core/os/platform.ts'
 import {type Context, checkName, contextFromText, nameProblem} from './context.ts'
 import {isHiddenByExec} from './exec.ts'
@@ -213,7 +213,11 @@ export function readSelectedContext(): SavedContext | undefined {
  */
 function readName(path: string): string | undefined {
   try {
-    return readFileSync(path, 'utf8').replace(/[\r\n]+$/, '') || undefined
+    return (
+      readWhole(path)
+        .toString()
+        .replace(/[\r\n]+$/, '') || undefined
+    )
   } catch (error) {
     if (isMissing(error) || !existsSync(path)) return undefined
     throw unreadable('the selected context', error)

@@ -2,9 +2,10 @@
 // NODE_EXTRA_CA_CERTS. Each system also has a "store" with more authorities. That of Windows
 // (`store`) is read at once. The `keychain` of macOS and the `folders` of other systems are slow to
 // read, so they are only added after a server has shown a certificate of an unknown authority.
-import {existsSync, readdirSync, readFileSync, statSync} from 'node:fs'
+import {existsSync, readdirSync, statSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {readWhole} from '#core/os/files.ts'
 import {AUTHORITY_FOLDERS, authorityFiles, findCertificateStore} from '#core/os/platform.ts'
 import {isUnknownAuthority} from './invalid-certificate.ts'
 
@@ -98,7 +99,7 @@ function readSystemAuthorities({
 /** Going on without this file would trust the authorities of the runtime in its place. */
 function readSystemFile(path: string): string {
   try {
-    return readFileSync(path, 'utf8')
+    return readWhole(path).toString()
   } catch (error) {
     throw new CliError(`cannot read the authorities in ${path}: ${(error as Error).message}`, {
       exitCode: ExitCode.Unreachable,
@@ -138,7 +139,7 @@ function listFiles(folder: string): string[] {
 
 function readText(path: string): string {
   try {
-    return statSync(path).isFile() ? readFileSync(path, 'utf8') : ''
+    return statSync(path).isFile() ? readWhole(path).toString() : ''
   } catch {
     return ''
   }

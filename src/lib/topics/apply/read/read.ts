@@ -1,6 +1,7 @@
 import {dirname, resolve} from 'node:path'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {isObject, type Json} from '#core/base/json.ts'
+import {MAX_APPLY_BYTES} from '#core/base/limits.ts'
 import {quote} from '#core/base/text.ts'
 import {YamlDocument} from '#core/documents/yaml.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
@@ -129,7 +130,7 @@ async function readCandidate(
   }
 
   try {
-    const text = await readInputText(file, {name: inputName(file)})
+    const text = await readInputText(file, {name: inputName(file), maxSize: MAX_APPLY_BYTES})
     const {declarations, problems} = readFile(text, file, {
       ...options,
       opened,

@@ -482,9 +482,9 @@ streams:
     ])
   })
 
-  test('refuses a file above 16 MiB at once', async () => {
-    await expect(read(`streams: [${'a'.repeat(16 * 2 ** 20)}]`)).rejects.toThrow(
-      'is too large: the maximum is 16 MiB',
+  test('refuses a file above 4 MiB at once', async () => {
+    await expect(read(`streams: [${'a'.repeat(4 * 2 ** 20)}]`)).rejects.toThrow(
+      'is too large: the maximum is 4 MiB',
     )
   })
 })

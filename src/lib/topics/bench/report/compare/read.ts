@@ -14,7 +14,7 @@ const HINT = 'give the output of nats bench … --json'
 
 export type FileResult = {file: string; result: BenchmarkResult}
 
-const MAX_BYTES = 1024 ** 3
+const MAX_BYTES = 128 * 2 ** 20
 
 /**
  * Reads a file with one result, or with the array of results that a plan file produces; `-` is
