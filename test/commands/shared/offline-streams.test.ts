@@ -18,6 +18,7 @@ const ANSWERS: {[subject: string]: object} = {
   'STREAM.DELETE.GONE': {success: true},
   'STREAM.INFO.S': {config: {name: 'S'}, state: {}},
   'CONSUMER.INFO.S.K1': offline('consumer', 10119),
+  'CONSUMER.NAMES.S': {total: 2, limit: 1024, offset: 0, consumers: ['K1', 'K2']},
   'CONSUMER.LIST.S': {
     total: 2,
     limit: 256,

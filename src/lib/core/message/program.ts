@@ -108,7 +108,8 @@ export async function runProgram(
       let size = 0
       const collectIn = (chunks: Buffer[]) => (chunk: Buffer) => {
         size += chunk.length
-        if (size <= MAX_OUTPUT_BYTES) return void chunks.push(chunk)
+        chunks.push(chunk)
+        if (size <= MAX_OUTPUT_BYTES) return
         stdoutChunks.length = 0
         stderrChunks.length = 0
         finish('its output is larger than 64 MiB')

@@ -36,7 +36,10 @@ export class Criteria<T> {
     )
   }
 
-  /** Adds a filter for a count between 0 and `limit`, exclusive, or of 0 for the limit 0. Inverted, it is above `limit`. */
+  /**
+   * Adds a filter for a count between 0 and `limit`, exclusive, or of 0 for the limit 0. Inverted,
+   * it is above `limit`.
+   */
   addBelow(limit: number | undefined, count: (item: T) => Integer): void {
     this.add(
       limit,
