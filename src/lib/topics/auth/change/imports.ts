@@ -251,10 +251,10 @@ export function describeSharedService(imports: Import[] = [], added: Import): st
   return `requests on ${quote(localSubject(added))} also go to the account of the import ${quote(other.name ?? '')}. Servers before 2.11.15 and 2.12.6 reject this; --local gives the import another subject`
 }
 
-/** Adds an import, whose name must be new too. */
+/** Adds an import, whose name must be new among those from the same account. */
 export function withImport(imports: Import[] = [], added: Import): Import[] {
   checkImport(imports, added)
-  refuseImported(imports.find(({type, name}) => type === added.type && name === added.name))
+  refuseImported(listSiblings(imports, added).find(({name}) => name === added.name))
   return [...imports, added]
 }
 
@@ -273,11 +273,12 @@ export function checkImport(others: Import[] = [], imported: Import): void {
       : other.subject === imported.subject ||
         (overlapsLocally(other, imported) && overlap(other.subject, imported.subject))
 
-  const sameTypeAndSource = others.filter(
-    ({type, account}) => type === imported.type && account === imported.account,
-  )
-  refuseImported(sameTypeAndSource.find(conflicts))
+  refuseImported(listSiblings(others, imported).find(conflicts))
 }
+
+/** The imports of the same type from the same account. */
+const listSiblings = (imports: Import[], {type, account}: Import): Import[] =>
+  imports.filter((other) => other.type === type && other.account === account)
 
 function refuseImported(other: Import | undefined): void {
   if (!other) return
