@@ -59,6 +59,30 @@ test('a token for one subject of an export is all that its import needs', async 
   await fails(`${activation} private.b.c SHOP --target-account BUYER`, 3, 'export not found')
 })
 
+test('imports from two accounts can have the same name', async () => {
+  const add = (source: string) =>
+    `auth account imports add stock stock BUYER --source ${source} --local ${source}.stock`
+  await run(
+    ...['SHOP', 'OTHER'].map((one) => `auth account exports add stock stock ${one}`),
+    add('SHOP'),
+    add('OTHER'),
+  )
+
+  await fails('auth account imports rm stock BUYER --force', 2, 'SHOP.stock')
+  await run('auth account imports rm SHOP.stock BUYER --force')
+  expect(await json('auth account imports info stock BUYER')).toMatchObject({
+    local_subject: 'OTHER.stock',
+  })
+})
+
+test('account info shows the name of a user beside its key', async () => {
+  await push()
+  const line = `account info --no-context --server ${server.url} --creds SHOP.creds`
+  const {user, user_name: name} = await json(line)
+  expect([user, name]).toEqual([expect.stringMatching(/^U\w{55}$/), 'u'])
+  expect((await nats(line, options)).stdout).toContain(`User: u (${user})`)
+})
+
 test('the same service can be imported from two accounts, with a warning', async () => {
   const add = (source: string, name = source) =>
     `auth account imports add ${name} flow.> BUYER --source ${source} --service`

@@ -107,7 +107,7 @@ type Identity = Awaited<ReturnType<typeof identify>>
 
 /** Requests the user of the connection. Servers before 2.10 do not report user and account. */
 export async function identify(nc: NatsConnection, hasMinimalRequests: boolean) {
-  const {user, account, account_name: name, expires, permissions} = await userInfo(nc)
+  const {user, user_name, account, account_name: name, expires, permissions} = await userInfo(nc)
   const statszSubject = `$SYS.REQ.SERVER.${getServerInfo(nc).server_id}.STATSZ`
   // This request tests for the system account. If the server reports no account, the permissions
   // are not known either, and the request is tried unless --minimal-requests is set.
@@ -124,6 +124,8 @@ export async function identify(nc: NatsConnection, hasMinimalRequests: boolean) 
 
   return {
     user: user ?? '',
+    /** The name of a user who logs in with credentials, if the server reports it. */
+    user_name: user_name || undefined,
     account: account ? `${name ?? account} (${account})` : '',
     /** A guess from the name of the account, unless `system_account_measured` is true. */
     system_account: isSystem ?? (account === '$SYS' || name === '$SYS' || name === 'SYS'),
@@ -163,7 +165,7 @@ export function identitySections(identity: Identity): Section[] {
     : [['TLS Connection', 'no']]
 
   const rows: Row[] = [
-    ['User', identity.user],
+    ['User', identity.user_name ? `${identity.user_name} (${identity.user})` : identity.user],
     ['Account', identity.account],
     ['System Account', identity.system_account_measured ? identity.system_account : 'not measured'],
     ['Expires', identity.expires],

@@ -12,6 +12,8 @@ export type Permissions = {
 
 type UserInfo = {
   user?: string
+  /** The name in the JWT, if `user` is a public key. */
+  user_name?: string
   account?: string
   account_name?: string
   expires?: number
