@@ -10,6 +10,25 @@ import {startServer} from '#support/servers/server.ts'
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)
 
+test('NATS_COMPAT=go ignores --size beside --payload, and --filter beside --consumer', async () => {
+  const options = {cwd: temporaryFolder(), env: {NATS_COMPAT: 'go'}}
+  writeFileSync(join(options.cwd, 'body'), 'abc')
+  await client.createStream('IGNORED', {subjects: ['ignored']})
+  await nats('consumer add IGNORED C --pull --filter ignored --defaults')
+
+  const stream = '--stream IGNORED --msgs 2 --json'
+  const written = await nats(`bench js pub sync ignored ${stream} --payload body --size 9`, options)
+  expect(written).toMatchObject({code: 0, stderr: expect.stringContaining('--size is ignored')})
+  expect(JSON.parse(written.stdout).plan.size).toBe(3)
+
+  const line = `bench js consume ${stream} --consumer C --filter ignored`
+  await nats.fails(line, 2, '--filter and --consumer cannot be combined')
+  expect(await nats(line, options)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('--filter is ignored with --consumer'),
+  })
+})
+
 describe('counts', () => {
   test.each<[words: string, each: number[]]>([
     ['--msgs 1', [1]],

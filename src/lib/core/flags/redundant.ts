@@ -5,7 +5,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 type Flags = {[name: string]: unknown}
 
 /** A flag that has no effect. The Go client ignores such flags. */
-type Redundancy = {
+export type Redundancy = {
   flag: string
   /** When it has no effect: `with --raw`. */
   when: string

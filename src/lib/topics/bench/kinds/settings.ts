@@ -1,4 +1,3 @@
-import {UsageError} from '#core/base/errors.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {checkBucket} from '#core/jetstream/bucket/kind.ts'
 import {checkSubject} from '#core/message/subject.ts'
@@ -74,18 +73,12 @@ export function planFilter({filter}: BenchOptions): string[] | undefined {
 /**
  * The durable consumer that all clients share.
  *
- * @throws UsageError for an invalid name, or a filter for an existing consumer
+ * @throws UsageError for an invalid name or filter
  */
 export function planConsumer(options: BenchOptions): ConsumerPlan {
   const {consumer: name = OWN_CONSUMER, acks, doubleack} = options
   const filter = planFilter(options)
   checkName('consumer', name)
-  if (filter && name !== OWN_CONSUMER) {
-    throw new UsageError(
-      '--filter and --consumer cannot be combined; an existing consumer has its own filter',
-    )
-  }
-
   return {name, acks: (acks ?? 'explicit') as ConsumerPlan['acks'], doubleAck: doubleack, filter}
 }
 
