@@ -6,6 +6,7 @@ import {leadsWithDeletion} from '#support/program/advice.ts'
 import {completeAdvice} from '#topics/diagnosis/lint/advice/complete.ts'
 import {findProblems, LINT_CHECKS, type StreamCheckName} from '#topics/diagnosis/lint/catalog.ts'
 import type {LintProblem} from '#topics/diagnosis/lint/checks/check.ts'
+import {mergeStoppedConsumers} from '#topics/diagnosis/lint/merge-stopped.ts'
 import {
   CONSUMER,
   createStreamFacts,
@@ -475,6 +476,20 @@ test('a consumer without a client names the limits that can refuse requests', ()
   expect(describe({max_batch: 10, max_expires: 5e9})).toMatch(
     /no active client, or its requests exceed --max-pull-batch 10 or --max-pull-expire 5s$/,
   )
+})
+
+test('a stopped worker is one finding', () => {
+  const behind = {check: 'behind', consumer: 'C', evidence: 'is 5 messages behind'} as const
+  const noClient = {check: 'no-client', severity: 'warning', consumer: 'C', evidence: ''} as const
+  const slow = {...behind, severity: 'warning', consumer: 'SLOW'} as const
+
+  expect(mergeStoppedConsumers([noClient, {...behind, severity: 'warning'}, slow])).toEqual([
+    noClient,
+    slow,
+  ])
+  expect(mergeStoppedConsumers([noClient, {...behind, severity: 'critical'}])).toEqual([
+    {...behind, severity: 'critical', evidence: 'has no active client, and is 5 messages behind'},
+  ])
 })
 
 test('a higher max ack pending stays within the limit of the stream', () => {

@@ -41,6 +41,7 @@ import {
 import type {LintProblem} from './checks/check.ts'
 import {inspectStreams} from './inspect-streams.ts'
 import {mergeReplicaProblems} from './merge-replicas.ts'
+import {mergeStoppedConsumers} from './merge-stopped.ts'
 import type {StreamFacts} from './setup.ts'
 
 const STREAM_AND_ACCOUNT_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
@@ -128,7 +129,8 @@ async function lintStreams(
     (facts, {cluster}) => {
       limitedConsumers.push(...listLimitedConsumers(facts.stream.config.name, facts.consumers))
       accountLimits.addStream(facts.stream)
-      const problems = mergeReplicaProblems(findProblems(facts, streamChecks, options), cluster)
+      const all = findProblems(facts, streamChecks, options)
+      const problems = mergeReplicaProblems(mergeStoppedConsumers(all), cluster)
       for (const problem of problems) found.push({problem, facts})
     },
   )
