@@ -96,6 +96,11 @@ function parseYamlDocuments(written: string, options: Options): Document.Parsed[
         if (NEEDS_QUOTES.includes(error.code)) error.message += '; put it in quotes'
       }
 
+      // The braces of a variable end a value inside [ ] or { }, which causes further errors.
+      const atVariable = document.errors.filter(({pos}) => text.startsWith('${', pos[0] - 1))
+      for (const error of atVariable) error.message += VARIABLE_ADVICE
+      if (atVariable.length > 0) document.errors = atVariable
+
       replaceAliases(document, (at, message) => document.errors.push(createParseError(at, message)))
       const noBreakSpaceAt = document.errors.length > 0 ? text.search(NO_BREAK_SPACE) : -1
       if (noBreakSpaceAt >= 0) {
@@ -125,6 +130,8 @@ const NO_BREAK_SPACE = /\u00a0(?<=^[ -]*([\w-]+:)?\u00a0)/m
 
 /** Errors in a text that begins with a special character, such as * or >. */
 const NEEDS_QUOTES: ErrorCode[] = ['BAD_ALIAS', 'BAD_SCALAR_START']
+
+const VARIABLE_ADVICE = '; inside [ ] or { }, put a value with a variable in quotes'
 
 const createParseError = (at: number, message: string, code: ErrorCode = 'IMPOSSIBLE') =>
   new YAMLParseError([at, at + 1], code, message)
@@ -380,10 +387,10 @@ export class YamlDocument {
 
 /**
  * Removes excerpts of the file from an error of the library, because they may be secrets. They
- * follow a colon, or are the name of a tag.
+ * follow a word with a colon, or are the name of a tag. A colon on its own is part of the sentence.
  */
-const withoutExcerpts = (message: string) =>
-  message.split(': ', 1)[0]!.replace(/^The .* tag/s, 'the tag')
+export const withoutExcerpts = (message: string) =>
+  message.split(/(?<=\S): /, 1)[0]!.replace(/^The .* tag/s, 'the tag')
 
 /** Several objects in a row also count as JSON. */
 function isJson(text: string): boolean {

@@ -6,7 +6,7 @@ import {type Context, contextKeys, emptyContext} from '#core/connection/context-
 import {readContext} from '#core/connection/context-store/store.ts'
 import {updateContext} from '#core/connection/context-store/write.ts'
 import {parseServers} from '#core/connection/settings/servers.ts'
-import {parseYaml} from '#core/documents/yaml.ts'
+import {parseYaml, withoutExcerpts} from '#core/documents/yaml.ts'
 import {editText} from '#core/output/programs.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
@@ -126,8 +126,7 @@ export function contextFromYaml(
   })
 
   const [error] = document.errors
-  // After a colon, the message quotes the text, which may be a secret.
-  if (error) throw createError(error.pos[0], `not YAML: ${error.message.split(': ', 1)[0]}`)
+  if (error) throw createError(error.pos[0], `not YAML: ${withoutExcerpts(error.message)}`)
 
   // These are the settings that SECTIONS lacks. Any other setting is cleared if the text omits it.
   const {schema, import_path, read_only, minimal_requests} = saved

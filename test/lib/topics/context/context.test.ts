@@ -134,6 +134,7 @@ describe('YAML', () => {
     ['user: "a', 'line 1: not YAML'],
     ['user: a\ntoken: *secret', 'line 2'],
     ['password: |secret', 'line 1: not YAML: Block scalar header includes extra characters'],
+    ['user: [a, "b" c]', 'line 1: not YAML: Missing , or : between flow sequence items'],
     ['- a\npassword: secret', 'line 2: not YAML'],
     ['? [a]\n: b', 'line 1'],
   ])('%j is refused', (text, expected) => {
