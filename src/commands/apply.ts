@@ -8,9 +8,10 @@ import {toJson} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {confirmationFlags, examples, Flags, repeatable} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
-import {describeLoss} from '#core/jetstream/api/destructive/operation.ts'
-import {counted, formatNumber} from '#core/output/human.ts'
+import {counted, formatNumber, shortList} from '#core/output/human.ts'
 import {formatAssetTitle} from '#topics/apply/config/defaults.ts'
 import {
   listPaths,
@@ -24,7 +25,7 @@ import {predictProblems} from '#topics/apply/perform/predict.ts'
 import type {Change} from '#topics/apply/plan/change.ts'
 import {planChanges} from '#topics/apply/plan/plan.ts'
 import {readManifests} from '#topics/apply/read/read.ts'
-import {renderPlan, toRecord} from '#topics/apply/report/render.ts'
+import {describeRisk, describeUnmanaged, renderPlan, toRecord} from '#topics/apply/report/render.ts'
 
 const DONE = {create: 'Created', update: 'Updated', recreate: 'Recreated', delete: 'Deleted'}
 const NEEDS_RECREATE = 'changes marked with ! need --recreate'
@@ -35,7 +36,7 @@ export default class Apply extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Create or change streams, consumers and buckets'
   static override description =
-    'Makes the server match files, which `nats help apply-files` describes: YAML or JSON, output of `stream info --json`, or manifests for Kubernetes. Settings that are not in the files keep their values. If a change fails, the others continue, and the exit code is 9.'
+    'Makes the server match files, which `nats help apply-files` describes: YAML or JSON, output of `stream info --json`, or manifests for Kubernetes. With --set, a setting that you remove from the files is reset to its default. Other settings that are not in the files keep their values. If a change fails, the others continue, and the exit code is 9.'
   static override examples = examples(
     '-f nats/ --yes',
     '-f base.yaml -f prod.yaml --yes',
@@ -56,7 +57,7 @@ export default class Apply extends NatsCommand {
     }),
     'allow-delete': repeatable(
       'STREAM',
-      'Skip the confirmation to delete this stream, or messages in it',
+      'Skip the confirmation to delete this stream or messages in it, or to reset its subjects, replicas or filters',
     ),
   }
 
@@ -72,11 +73,14 @@ export default class Apply extends NatsCommand {
       account: flags.account,
       context,
       env: process.env,
+      mayBeEmpty: flags.prune,
       reporter: this.reporter,
     })
 
     const api = await this.jetstream()
-    const planned = await planChanges(api, wanted, {...flags, reporter: this.reporter})
+    const plan = await planChanges(api, wanted, {...flags, reporter: this.reporter})
+    const {changes: planned, records} = plan
+    for (const one of plan.unmanaged) this.inform(describeUnmanaged(one))
     const needsRecreate = (change: Change) =>
       change.action === 'recreate' && !change.forbidden && !flags.recreate
     // These include changes that are forbidden or have a problem, which `applyChanges` skips.
@@ -86,6 +90,7 @@ export default class Apply extends NatsCommand {
 
     const preview = {changes: planned.map(toRecord), dry_run: flags['dry-run']}
     if (planned.length === 0) {
+      if (!flags['dry-run']) await this.saveRecords(api, records)
       this.log('No changes')
       return preview
     }
@@ -114,8 +119,9 @@ export default class Apply extends NatsCommand {
       flag: '--yes',
     }
     const announcement = await this.changes.confirmLoss(confirmation, {force: flags.yes})
-    await this.confirmLosses(toApply, flags['allow-delete'])
+    await this.confirmRisks(toApply, flags['allow-delete'], {deletesSet: wanted.size === 0})
 
+    await this.saveRecords(api, records)
     this.interruption.grace = GRACE_MS
     const {interrupt} = this
     const outcomes = await applyChanges(api, toApply, {
@@ -159,25 +165,43 @@ export default class Apply extends NatsCommand {
     })
   }
 
-  /** Asks before messages are deleted, also with --yes. */
-  private async confirmLosses(changes: Change[], allowed: string[] = []): Promise<void> {
-    const losses = changes.filter(
-      ({stream, messages, forbidden, problem}) =>
-        messages > 0 && !forbidden && !problem && !allowed.includes(stream),
-    )
+  /** Asks before messages or a whole set are deleted, and before risky resets, also with --yes. */
+  private async confirmRisks(
+    changes: Change[],
+    allowed: string[] = [],
+    {deletesSet}: {deletesSet: boolean},
+  ): Promise<void> {
+    const risks = changes
+      .filter(({stream, forbidden, problem}) => !forbidden && !problem && !allowed.includes(stream))
+      .map((change) => ({change, risk: describeRisk(change, deletesSet)}))
+      .filter(({risk}) => risk !== '')
 
     // Name all missing flags at once, instead of one in each run.
     const missingFlags = [
-      ...new Set(losses.map(({stream}) => shellLine`--allow-delete ${stream}`)),
+      ...new Set(risks.map(({change}) => shellLine`--allow-delete ${change.stream}`)),
     ].join(' ')
-    for (const change of losses) {
-      // A change is both an operation and its loss. The first description is that of the messages.
-      await this.changes.confirm(
-        `${formatAssetTitle(change)}: ${describeLoss(change, change)[0]}. Continue?`,
-        {},
-        {flag: missingFlags},
-      )
+    for (const {change, risk} of risks) {
+      const question = `${formatAssetTitle(change)}: ${risk}. Continue?`
+      await this.changes.confirm(question, {}, {flag: missingFlags})
     }
+  }
+
+  /**
+   * The settings are as the files want them, so this asks nothing, and a failure is only a warning.
+   */
+  private async saveRecords(api: JetStreamApi, records: Change[]): Promise<void> {
+    if (records.length === 0) return
+    const {interrupt} = this
+    const announcement = Announcement.withoutLoss(records)
+    const outcomes = await applyChanges(api, records, {announcement, interrupt, report() {}})
+    interrupt.throwIfAborted()
+
+    const failed = outcomes.filter(({status}) => status !== 'done')
+    if (failed.length === 0) return
+    const titles = shortList(failed.map(({change}) => formatAssetTitle(change))).join(', ')
+    this.reporter.warn(
+      `could not record which fields the files set for ${titles}, so a field that you remove may not be reset: ${failed[0]!.error}`,
+    )
   }
 
   private report({change, status, error, hint, deleted}: ApplyOutcome): void {

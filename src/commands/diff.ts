@@ -12,7 +12,7 @@ import {predictProblems} from '#topics/apply/perform/predict.ts'
 import {planChanges} from '#topics/apply/plan/plan.ts'
 import {readManifests} from '#topics/apply/read/read.ts'
 import {renderMarkdown} from '#topics/apply/report/markdown.ts'
-import {renderPlan, toRecord} from '#topics/apply/report/render.ts'
+import {describeUnmanaged, renderPlan, toRecord} from '#topics/apply/report/render.ts'
 
 const FORMATS = ['text', 'markdown'] as const
 
@@ -46,16 +46,22 @@ export default class Diff extends NatsCommand {
       account: flags.account,
       context: nameOfContext(await this.settings()),
       env: process.env,
+      mayBeEmpty: flags.prune,
       reporter: this.reporter,
     })
 
     const api = await this.jetstream()
-    const changes = await planChanges(api, wanted, {...flags, reporter: this.reporter})
+    const plan = await planChanges(api, wanted, {...flags, reporter: this.reporter})
+    const {changes} = plan
     // The plan has marked the subjects that are taken.
     await predictProblems(api, changes, {checksOwners: false})
     const result = {changes: changes.map(toRecord)}
-    if (flags.format === 'markdown') this.log(renderMarkdown(changes))
-    else this.log(changes.length > 0 ? await renderPlan(changes, this.connections) : 'No changes')
+    if (flags.format === 'markdown') {
+      this.log(renderMarkdown(plan))
+    } else {
+      for (const one of plan.unmanaged) this.inform(describeUnmanaged(one))
+      this.log(changes.length > 0 ? await renderPlan(changes, this.connections) : 'No changes')
+    }
 
     if (changes.length > 0) throw new Exit(ExitCode.Different, result)
     return result

@@ -209,6 +209,7 @@ describe('requests that can remove something', () => {
 
   test('skip the announcement only for what this program created itself', () => {
     expect(containing(/Announcement\.(forOwnData|withoutLoss|make)\(/)).toEqual([
+      'commands/apply.ts',
       'lib/core/changes.ts',
       'lib/core/jetstream/change/save-consumer.ts',
       'lib/core/jetstream/read/temporary.ts',

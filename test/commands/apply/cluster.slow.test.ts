@@ -12,8 +12,9 @@ test('changes replicas and placement in two updates', async () => {
   await createStream('MOVED', {num_replicas: 1})
   const {cluster} = await api('STREAM.INFO.MOVED')
   const cwd = temporaryFolder()
+  const settings = 'name: MOVED, subjects: [moved.>], allow_direct: false'
   const write = (fields: string) =>
-    writeFileSync(join(cwd, 'a.yaml'), `streams: [{name: MOVED, ${fields}}]`)
+    writeFileSync(join(cwd, 'a.yaml'), `streams: [{${settings}, ${fields}}]`)
 
   for (const fields of [
     `replicas: 3, placement: {cluster: ${cluster.name}}`,
@@ -36,8 +37,8 @@ test.each(['2.10', 'newest'] as const)(
       'name: A, replicas: 3, consumers: [{name: NEW}, {name: OLD, replicas: 3}]',
       'name: A, replicas: 1, consumers: [{name: LAST}, {name: OLD, replicas: 1}]',
       'name: Q, retention: workqueue, consumers: [{name: C, replicas: 1}]',
-      'name: Q, replicas: 3, consumers: [{name: C, replicas: 3}]',
-      'name: Q, replicas: 1, consumers: [{name: C, replicas: 1}]',
+      'name: Q, retention: workqueue, replicas: 3, consumers: [{name: C, replicas: 3}]',
+      'name: Q, retention: workqueue, replicas: 1, consumers: [{name: C, replicas: 1}]',
     ]) {
       writeFileSync(join(cwd, 'a.yaml'), `streams: [{${fields}}]`)
       expect(await nats('apply -f a.yaml --yes', {cwd}), fields).toMatchObject({

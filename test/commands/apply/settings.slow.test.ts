@@ -37,7 +37,7 @@ test('apply changes the duplicate window with the maximum age, as kv edit and st
   const {nats} = here
   await nats.each(['kv add B', 'object add O', 'stream add S --subjects s --defaults'])
   const ages = (age: string) =>
-    `{buckets: [{name: B, ttl: ${age}}], objects: [{name: O, ttl: ${age}}], streams: [{name: S, max_age: ${age}}]}`
+    `{buckets: [{name: B, ttl: ${age}}], objects: [{name: O, ttl: ${age}}], streams: [{name: S, subjects: [s], max_age: ${age}}]}`
 
   const windows = async () => {
     const infos = [
@@ -118,6 +118,57 @@ test('a new stream gets the size limit of `stream add` if the account requires o
     'max_bytes 1MiB',
     ...Array(3).fill('max_bytes 256MiB'),
   ])
-  expect((await nats('diff -f -', {stdin})).stdout).toBe('No changes\n')
+  expect(await nats('diff -f -', {stdin})).toMatchObject({stdout: 'No changes\n', stderr: ''})
   expect((await nats('diff -f -', {stdin: 'streams: [{name: C}]'})).stdout).toBe('No changes\n')
+
+  // A chosen size is not recorded as a field of the files, and a reset chooses one.
+  await nats('apply -f - --set s --yes', {
+    stdin: 'streams: [{name: E}, {name: F, max_bytes: 1GiB}]',
+  })
+  await nats('stream edit E --max-bytes 1MiB --force')
+  const plan = await nats('diff -f - --set s', {stdin: 'streams: [{name: E}, {name: F}]'})
+  expect(plan.stdout).toBe('~ stream F: max_bytes 1GiB → 256MiB\n1 change: 1 stream to update\n')
+})
+
+test('the limits of a server are not named as settings, and can be the result of a reset', async () => {
+  const limits = 'limits {duplicate_window: 30s, max_ack_pending: 50, max_request_batch: 20}'
+  const {nats} = await startServer({config: `jetstream {${limits}}`})
+  const file = (ofStream: string, ofConsumer: string) => ({
+    stdin: `streams: [{name: A, max_msgs: 1, ${ofStream} consumers: [{name: C}, {name: D}, {name: E, ${ofConsumer}}]}, {name: B}]`,
+  })
+
+  const first = file('duplicate_window: 10s,', 'max_ack_pending: 5, max_batch: 5')
+  for (const input of [first, file('', '')]) {
+    expect(await nats('apply -f - --set s --yes', input)).toMatchObject({code: 0})
+  }
+  expect(await nats('diff -f - --set s', file('', ''))).toMatchObject({code: 0, stderr: ''})
+
+  await nats('consumer edit A C --max-pending 1 --force')
+  expect((await nats('diff -f - --set s', file('', ''))).stderr).toMatch(
+    /^\S+ consumer A > C has settings that are not in the files: max_ack_pending 1\n$/,
+  )
+})
+
+test('a stream with only sources loses its duplicate window in a reset', async () => {
+  const {nats} = await startServer({jetstream: true})
+  for (const window of ['duplicate_window: 5m', '']) {
+    const stdin = `streams: [{name: A}, {name: ALL, sources: [A], ${window}}]`
+    expect(await nats('apply -f - --set s --yes', {stdin})).toMatchObject({code: 0, stderr: ''})
+  }
+  expect((await nats.json('stream info ALL')).config.duplicate_window ?? 0).toBe(0)
+})
+
+test('a record that the user may not save is a warning', async () => {
+  const users =
+    '{user: admin, password: a}, {user: reader, password: a, permissions: {publish: {deny: "$JS.API.STREAM.UPDATE.>"}}}'
+  const {nats} = await startServer({jetstream: true, config: `authorization {users: [${users}]}`})
+  await nats(
+    'stream add A --subjects a --metadata nats-cli-set=s --defaults --user admin --password a',
+  )
+  const stdin = 'streams: [{name: A, subjects: a}]'
+  expect(await nats('apply -f - --set s --user reader --password a', {stdin})).toMatchObject({
+    code: 0,
+    stdout: 'No changes\n',
+    stderr: expect.stringContaining('could not record which fields the files set for stream A'),
+  })
 })

@@ -55,12 +55,6 @@ describe('server exec --apply', () => {
     ],
     ['a missing file', FILE, /keys\.logo: "logo\.txt": there is no such file/, 2],
     [
-      'too few servers',
-      'streams: [{name: S, replicas: 3}]',
-      /S has 3 replicas; start enough servers with --cluster 3/,
-      2,
-    ],
-    [
       'a change that fails',
       'streams: [{name: A, subjects: a}, {name: B, subjects: a}]',
       /2 of 2 changes not applied/,
@@ -72,6 +66,22 @@ describe('server exec --apply', () => {
     expect(stdout).toBe('')
     expect(stderr).toMatch(error)
     expect(code).toBe(exitCode)
+  })
+
+  test('lowers replicas to the number of servers, with one notice', async () => {
+    const {folder} = workspace({
+      'nats.yaml':
+        'streams: [{name: S, replicas: 3, consumers: [{name: C, replicas: 3}]}]\nbuckets: [{name: B, replicas: 5}]',
+    })
+
+    const script = `${NATS} consumer info S C --json | grep num_replicas`
+    expect(await exec(folder, [], script)).toMatchObject({
+      stdout: expect.stringContaining('"num_replicas": 1'),
+      stderr: expect.stringMatching(
+        /^\S+ replicas are lowered to 1, the number of local servers\n$/,
+      ),
+      code: 0,
+    })
   })
 
   test('creates replicas in a cluster', async () => {
@@ -103,8 +113,8 @@ test('server run --apply applies files again when they change', async () => {
   await running.waitFor('stderr', /~ key CONFIG > theme: changes \(5 bytes\)\n/)
   save('logo.txt', 'another')
   await running.waitFor('stderr', /~ key CONFIG > logo: changes \(7 bytes\)\n/)
-  save('more.yaml', 'streams: [{name: MORE, replicas: 3}]')
-  await running.waitFor('stderr', /MORE has 3 replicas/)
+  save('more.yaml', 'streams: [{name: MORE, replicas: many}]')
+  await running.waitFor('stderr', /more\.yaml:1:\d+: replicas/)
   save('more.yaml', 'streams: []')
   await running.waitFor('stderr', /No changes\n/)
   save('more.yaml', 'streams: [{name: MORE}]')
@@ -124,6 +134,15 @@ test('server run --apply applies files again when they change', async () => {
     stdout: expect.stringContaining('Recreated stream ORDERS'),
     code: 0,
   })
+
+  // That command would fail with more replicas than servers.
+  expect((await nats(['pub', '--jetstream', 'orders.new', 'hello', '-s', url])).code).toBe(0)
+  const replicated = FILE.replace('subjects', 'storage: file\n    replicas: 3\n    subjects')
+  save('nats.yaml', replicated)
+  await running.waitFor('stderr', /delete these streams or consumers, and save a file again\n/)
+  expect((await nats(['stream', 'rm', 'ORDERS', '--force', '-s', url])).code).toBe(0)
+  save('nats.yaml', replicated)
+  await running.waitFor('stderr', /file again\n.*\+ stream ORDERS/s)
 
   running.kill()
   const {stdout, code} = await running.done

@@ -12,7 +12,10 @@ export const manifestFlags = {
     summary: 'File or folder to read, - for stdin (repeatable; later files override earlier ones)',
   }),
   account: textFlag('NAME', 'Read only the Kubernetes manifests for this account'),
-  set: textFlag('NAME', 'Mark the created resources as part of this set'),
+  set: textFlag(
+    'NAME',
+    'Mark created resources as part of this set, and reset fields that have left its files',
+  ),
   prune: Flags.boolean({
     summary: 'Delete the resources of the set that are no longer in the files',
   }),

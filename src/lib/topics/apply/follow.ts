@@ -15,7 +15,7 @@ import {type Change, isStreamChange} from './plan/change.ts'
 import {planChanges} from './plan/plan.ts'
 import {expandPath} from './read/files.ts'
 import {readManifests, type Wanted} from './read/read.ts'
-import {renderChange} from './report/render.ts'
+import {describeUnmanaged, renderChange} from './report/render.ts'
 
 /**
  * How often to look for changed files. File system events are not used, because they do not reach a
@@ -42,6 +42,8 @@ export class FollowedFiles {
   /** The files that hold values of keys, each with its stamp from when it was read. */
   private readonly valueFileStamps = new Map<string, string>()
   private stateWhenRead = ''
+  /** Whether the files have had more replicas than there are servers. */
+  private hasLoweredReplicas = false
   private readonly ended = new AbortController()
   private following: Promise<void> | undefined
 
@@ -50,7 +52,7 @@ export class FollowedFiles {
     this.options = options
   }
 
-  /** @throws UsageError for mistakes in the files, and for more replicas than there are servers */
+  /** @throws UsageError for mistakes in the files */
   async read(): Promise<void> {
     const {context, reporter, size} = this.options
     if (this.paths.includes('-')) throw new UsageError('--apply: name a file or folder, not stdin')
@@ -65,7 +67,10 @@ export class FollowedFiles {
       this.stateWhenRead = [...stamps, ...this.valueFileStamps.values()].join('\n')
     }
 
-    if (size !== undefined) checkReplicas(this.wanted, size)
+    if (size !== undefined && lowerReplicas(this.wanted, size) && !this.hasLoweredReplicas) {
+      this.hasLoweredReplicas = true
+      reporter.notice(`replicas are lowered to ${size}, the number of local servers`)
+    }
   }
 
   /**
@@ -84,13 +89,14 @@ export class FollowedFiles {
 
     try {
       const api = createApi(connection, settings)
-      const planned = await planChanges(api, this.wanted, {reporter})
+      const {changes: planned, unmanaged} = await planChanges(api, this.wanted, {reporter})
+      for (const one of unmanaged) reporter.inform(describeUnmanaged(one))
       for (const line of planned.length > 0 ? planned.map(renderChange) : ['No changes']) show(line)
 
       const withheld = findChangesToWithhold(planned)
       if (withheld.size > 0) {
         reporter.warn(
-          `changes that delete data are not applied. To apply them: ${this.recreateCommand(url)}`,
+          `changes that delete data are not applied. To apply them${this.adviseRecreation(url)}`,
         )
       }
 
@@ -159,9 +165,13 @@ export class FollowedFiles {
     })
   }
 
-  private recreateCommand(url: string): string {
+  /** `apply` would ask for the replicas that the files have. */
+  private adviseRecreation(url: string): string {
+    if (this.hasLoweredReplicas) {
+      return ', delete these streams or consumers, and save a file again'
+    }
     const files = this.paths.flatMap((path) => ['-f', path])
-    return shellLine`nats apply ${files} --recreate --server ${url}`
+    return `: ${shellLine`nats apply ${files} --recreate --server ${url}`}`
   }
 }
 
@@ -191,14 +201,15 @@ function findChangesToWithhold(changes: Change[]): Set<Change> {
   return new Set([...lossy, ...keys])
 }
 
-/** Servers refuse streams with more replicas than servers. */
-function checkReplicas(wanted: Wanted, size: number): void {
-  for (const [stream, {config}] of wanted) {
-    const replicas = Number(config?.num_replicas ?? 1)
-    if (replicas > size) {
-      throw new UsageError(
-        `--apply: ${formatAssetTitle({stream})} has ${replicas} replicas; start enough servers with --cluster ${replicas}`,
-      )
-    }
-  }
+/**
+ * Servers refuse more replicas than there are servers.
+ *
+ * @returns whether a stream or consumer had more
+ */
+function lowerReplicas(wanted: Wanted, size: number): boolean {
+  const configs = [...wanted.values()]
+    .flatMap((stream) => [stream, ...stream.consumers.values()])
+    .flatMap(({config}) => (config && Number(config.num_replicas) > size ? [config] : []))
+  for (const config of configs) config.num_replicas = size
+  return configs.length > 0
 }

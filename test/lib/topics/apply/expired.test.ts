@@ -43,7 +43,7 @@ test.each(['2.9', 'newest'] as const)(
       // Messages that expire within the next ten minutes count, too.
       api.now = new Date(between + 1 + age - 600_000)
       const wanted = new Map([['S', {config: {max_age: HOUR_MS * 1e6}, consumers: new Map()}]])
-      const [change] = await planChanges(api, wanted, {})
+      const [change] = (await planChanges(api, wanted, {})).changes
       return {messages: change!.messages, estimated: change!.estimated}
     }
 

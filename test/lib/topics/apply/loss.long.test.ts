@@ -152,11 +152,11 @@ test('apply never deletes messages that its plan does not announce, whichever re
     }
 
     const own = {preventUpdate: random.chance(0.1), preventDelete: random.chance(0.1)}
-    const planned = await planChanges(
+    const {changes: planned} = await planChanges(
       api,
       new Map([[stream, {...own, config, consumers}]]),
       {},
-    ).catch(() => [])
+    ).catch(() => ({changes: []}))
 
     const recreate = random.chance(0.7)
     const possible = planned.filter(({action}) => recreate || action !== 'recreate')

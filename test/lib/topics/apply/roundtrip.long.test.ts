@@ -15,12 +15,13 @@ import {applyPlanned} from '#support/run/apply.ts'
 import {recordIn} from '#support/run/reporter.ts'
 import {connectAsCommand} from '#support/servers/connection.ts'
 import {startServer} from '#support/servers/server.ts'
-import {formatAssetTitle} from '#topics/apply/config/defaults.ts'
+import {type Asset, formatAssetTitle} from '#topics/apply/config/defaults.ts'
 import {chooseExportFormat} from '#topics/apply/export/export-files.ts'
 import {readStored} from '#topics/apply/export/stored.ts'
 import type {Change} from '#topics/apply/plan/change.ts'
 import {planChanges} from '#topics/apply/plan/plan.ts'
 import {readManifests, type Wanted} from '#topics/apply/read/read.ts'
+import {describeUnmanaged} from '#topics/apply/report/render.ts'
 
 /** The number of random files. Each has about 40 streams, buckets and consumers. */
 const FILES = 12
@@ -44,7 +45,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   }
 
   const apply = async (wanted: Wanted) => {
-    const changes = await planChanges(api, wanted, {})
+    const {changes} = await planChanges(api, wanted, {})
     return applyPlanned(api, changes)
   }
 
@@ -55,21 +56,23 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
   }
 
   test('a plan finds no differences after files were applied, or to an export', async () => {
-    const open: object[] = []
+    const open: unknown[] = []
     const refused: object[] = []
     for (const seed of listSeeds(FILES)) {
       const wanted = await read(JSON.stringify(randomManifest(seeded(seed), MINOR[version])))
       for (const {change, status, error} of await apply(wanted)) {
         if (status !== 'done') refused.push({seed, error, ...change})
       }
-      open.push(...described(seed, await planChanges(api, wanted, {})))
+      const again = await planChanges(api, wanted, {})
+      open.push(...described(seed, again.changes), ...again.unmanaged.map(describeUnmanaged))
 
       for (const format of FORMATS) {
         const lost: string[] = []
-        const changes = await planChanges(api, await read(await exported(format, lost)), {})
-        const isKept = (change: Change) =>
-          !lost.some((text) => text.includes(formatAssetTitle(change)))
-        open.push(...described(seed, changes.filter(isKept)))
+        const plan = await planChanges(api, await read(await exported(format, lost)), {})
+        const isKept = (asset: Asset) =>
+          !lost.some((text) => text.includes(formatAssetTitle(asset)))
+        open.push(...described(seed, plan.changes.filter(isKept)))
+        open.push(...plan.unmanaged.filter(isKept).map(describeUnmanaged))
       }
     }
 

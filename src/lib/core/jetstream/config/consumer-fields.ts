@@ -99,7 +99,12 @@ export const CONSUMER_FIELDS: Fields = {
     unset: 'none',
   },
   priority_groups: {kind: 'texts', about: 'Priority groups of that policy', since: '2.11.0'},
-  priority_timeout: {...duration('pinned-ttl'), since: '2.11.0'},
+  priority_timeout: {
+    ...duration('pinned-ttl'),
+    since: '2.11.0',
+    unset: ({priority_policy: policy}: Json) =>
+      policy === 'pinned_client' ? 120 * NS_PER_SECOND : undefined,
+  },
   direct: {kind: 'flag', about: 'Set by servers that read the stream for a mirror or source'},
   sourcing: {
     kind: 'flag',

@@ -31,6 +31,11 @@ const EXCLUSIONS: Exclusion[] = [
     when: (policy) => policy === 'none',
     removes: ['ack_wait', 'max_ack_pending', 'backoff'],
   },
+  {
+    field: 'priority_policy',
+    when: (policy) => policy !== 'pinned_client',
+    removes: ['priority_timeout'],
+  },
   {field: 'deliver_subject', when: isSet, removes: PULL_FIELDS},
   {field: 'deliver_subject', when: isZero, removes: PUSH_FIELDS},
 ]

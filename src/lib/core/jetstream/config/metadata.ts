@@ -12,12 +12,6 @@ export const OLD_PREFIX_KEY = 'nats-cli-old-prefix'
  */
 const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level', OLD_PREFIX_KEY]
 
-/**
- * The metadata key in which `apply --set NAME` stores NAME on the streams and consumers that it
- * creates. `apply --prune` deletes the members of that set that are no longer in its files.
- */
-export const APPLY_SET_KEY = 'nats-cli-set'
-
 type Metadata = {[key: string]: string}
 export type WithMetadata = {metadata?: unknown}
 
@@ -44,10 +38,4 @@ export function toUpdatedConfig<T extends Json>(config: T): T {
   const {[OLD_PREFIX_KEY]: prefix} = serverMetadata(config)
   if (prefix === undefined) return withoutServerMetadata(config)
   return {...config, metadata: {...ownMetadata(config), [OLD_PREFIX_KEY]: prefix}}
-}
-
-/** A copy is not in the files of its original, so `apply --prune` would delete it from the set. */
-export function toCopiedConfig<T extends Json>(config: T): T {
-  const {[APPLY_SET_KEY]: set, ...metadata} = ownMetadata(config)
-  return withoutServerMetadata(set === undefined ? config : {...config, metadata})
 }

@@ -6,8 +6,9 @@ import {checkBucket, KV} from '#core/jetstream/bucket/kind.ts'
 import {changeConsumer} from '#core/jetstream/config/consumer-fields.ts'
 import {changeFields} from '#core/jetstream/config/exclusions.ts'
 import {type Fields, isZero, listDifferences} from '#core/jetstream/config/fields.ts'
-import {APPLY_SET_KEY, ownMetadata, serverMetadata} from '#core/jetstream/config/metadata.ts'
+import {serverMetadata} from '#core/jetstream/config/metadata.ts'
 import {withoutUnknownFields} from '#core/jetstream/config/newer.ts'
+import {APPLY_FIELDS_KEY, APPLY_SET_KEY, getMetadata} from '#core/jetstream/config/set-marks.ts'
 import {
   changeStream,
   defaultDuplicateWindow,
@@ -45,10 +46,11 @@ export function configure(
   }
 
   if (metadata !== undefined) {
-    const {[APPLY_SET_KEY]: owner} = ownMetadata(before ?? {})
+    const {[APPLY_SET_KEY]: owner, [APPLY_FIELDS_KEY]: record} = getMetadata(before)
     config.metadata = {
       ...serverMetadata(before ?? {}),
       ...(owner !== undefined && {[APPLY_SET_KEY]: owner}),
+      ...(record !== undefined && {[APPLY_FIELDS_KEY]: record}),
       ...(metadata as object),
     }
   }

@@ -1,8 +1,12 @@
 import type {Json} from '#core/base/json.ts'
 import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
-import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import {CONSUMER_FIELDS, DEFAULT_MAX_PENDING} from '#core/jetstream/config/consumer-fields.ts'
 import type {Fields} from '#core/jetstream/config/fields.ts'
-import {defaultStreamConfig, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {
+  DUPLICATE_WINDOW,
+  defaultStreamConfig,
+  STREAM_FIELDS,
+} from '#core/jetstream/config/stream-fields.ts'
 import {defaultConsumerConfig} from '#topics/consumer/config/build.ts'
 import {newKvConfig} from '#topics/kv/config.ts'
 import {newObjectConfig} from '#topics/object/config.ts'
@@ -15,6 +19,13 @@ export type Asset = {stream: string; consumer?: string; key?: string}
 
 export const getAssetFields = ({consumer}: Asset): Fields =>
   consumer === undefined ? STREAM_FIELDS : CONSUMER_FIELDS
+
+/** The defaults that a limit in the configuration of a server replaces, if it is lower. */
+export const LIMITED_BY_SERVER = {
+  duplicate_window: DUPLICATE_WINDOW,
+  max_ack_pending: DEFAULT_MAX_PENDING,
+  max_batch: Infinity,
+}
 
 /**
  * The configuration that `stream add`, `kv add`, … create for a new asset if only these fields are

@@ -6,12 +6,11 @@ import {isObject, type Json} from '#core/base/json.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {withoutPastPause} from '#core/jetstream/config/consumer-fields.ts'
 import {isZero, listDifferences, sameValue, unsetValue} from '#core/jetstream/config/fields.ts'
-import {APPLY_SET_KEY, ownMetadata} from '#core/jetstream/config/metadata.ts'
 import {withoutUnknownSettings} from '#core/jetstream/config/newer.ts'
 import {emptyValue} from '#core/jetstream/config/yaml.ts'
 import {configure} from '../config/configure.ts'
 import {type Asset, formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
-import {PREVENT_DELETE} from '../plan/protection.ts'
+import {withoutMarks} from '../plan/protection.ts'
 import type {StoredAsset} from './stored.ts'
 
 type Options = {
@@ -27,9 +26,7 @@ type Options = {
 export function findEssentialFields(asset: Asset, config: Json, options: Options = {}): Json {
   const {stream, formatDefaults = {}, programDefaults = newConfig(asset, config)} = options
   const fields = getAssetFields(asset)
-  const {[APPLY_SET_KEY]: _, [PREVENT_DELETE]: __, ...metadata} = ownMetadata(config)
-
-  const actual: Json = {...withoutPastPause(config), metadata}
+  const actual = withoutMarks(withoutPastPause(config))
   const defaults: Json = {...programDefaults, ...formatDefaults}
   const hasDefaultValue = (name: string) => {
     const defaultValue = defaults[name] ?? (fields[name] && unsetValue(fields[name], config))

@@ -17,7 +17,7 @@ import {sameValue} from '#core/jetstream/config/fields.ts'
 import {defaultDuplicateWindow, needsDefaultWindow} from '#core/jetstream/config/stream-fields.ts'
 import {checkUnchanged, conflict} from '#core/jetstream/loss/check.ts'
 import {createValue, putValue} from '#topics/kv/write.ts'
-import {getAssetFields} from '../config/defaults.ts'
+import {getAssetFields, LIMITED_BY_SERVER} from '../config/defaults.ts'
 import type {Change, ConsumerChange, KeyChange, StreamChange} from '../plan/change.ts'
 import {recreateConsumer, recreateStream} from './recreate.ts'
 
@@ -147,8 +147,10 @@ async function checkSaved(
 ): Promise<void> {
   if (!change.after || change.differences.length === 0) return
 
-  const {before} = change
+  const before: Json = {...change.before}
   const sent: Json = {...change.after}
+  // The server chooses these values if none is sent.
+  for (const field of Object.keys(LIMITED_BY_SERVER)) if (!sent[field]) delete before[field]
   if (change.kind === 'stream' && change.before) {
     for (const field of listOpenFields(change.after, change.before)) delete sent[field]
   }

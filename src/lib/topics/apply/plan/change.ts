@@ -17,6 +17,8 @@ type Planned = Loss & {
   differences: Difference[]
   /** Fields that the server cannot change. */
   fixed: string[]
+  /** Fields that are reset because they have left the files, if that needs `--allow-delete`. */
+  riskyResets?: string[]
   /** The field of the files that forbids the change. */
   forbidden?: 'prevent_update' | 'prevent_delete'
   /** Why the change is refused, or will be by the server. */
@@ -56,7 +58,7 @@ const ownName = (stream: string): string =>
   toBucketName(KV, stream) ?? toBucketName(OBJECT, stream) ?? stream
 
 /** Sorts changes by the names in the files. Consumers and keys follow their stream. */
-export function inNameOrder<C extends Change>(changes: C[]): C[] {
+export function inNameOrder<C extends Asset>(changes: C[]): C[] {
   const keys = new Map(changes.map((change) => [change, sortKey(change)]))
   return changes.sort((a, b) => (keys.get(a)! < keys.get(b)! ? -1 : 1))
 }

@@ -1,9 +1,10 @@
-import {isObject, type Json} from '#core/base/json.ts'
+import type {Json} from '#core/base/json.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
 import {type StreamInfo, streamSettings} from '#core/jetstream/api/streams.ts'
-import {APPLY_SET_KEY} from '#core/jetstream/config/metadata.ts'
+import {ownMetadata} from '#core/jetstream/config/metadata.ts'
+import {APPLY_SET_KEY, getMetadata, withoutSetMarks} from '#core/jetstream/config/set-marks.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import type {Change, ConsumerChange, StreamChange} from './change.ts'
@@ -11,12 +12,15 @@ import type {Change, ConsumerChange, StreamChange} from './change.ts'
 /** The metadata key that marks streams and consumers of a set that `--prune` must not delete. */
 export const PREVENT_DELETE = 'nats-cli-prevent-delete'
 
-const getMetadata = (config: Json | undefined): Json =>
-  isObject(config?.metadata) ? config.metadata : {}
-
 /** Whether a configuration has the mark that protects it from deletion. */
 export const isMarked = (config: Json | undefined): boolean =>
   getMetadata(config)[PREVENT_DELETE] === 'true'
+
+/** A configuration with only the metadata that its users have set. */
+export function withoutMarks(config: Json): Json {
+  const {[PREVENT_DELETE]: _, ...metadata} = ownMetadata(withoutSetMarks(config))
+  return {...config, metadata}
+}
 
 /**
  * Adds the set and the protection from deletion to the metadata. Streams and consumers without a

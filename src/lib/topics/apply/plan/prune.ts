@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
-import {isObject, type Json} from '#core/base/json.ts'
+import type {Json} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {joinWithAnd} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -17,7 +17,7 @@ import {
   listReachableStreams,
   type StreamInfo,
 } from '#core/jetstream/api/streams.ts'
-import {APPLY_SET_KEY} from '#core/jetstream/config/metadata.ts'
+import {APPLY_SET_KEY, getMetadata} from '#core/jetstream/config/set-marks.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {isTemporaryStream} from '../config/temporary.ts'
@@ -32,8 +32,8 @@ import {forbiddenBy, isMarked} from './protection.ts'
  *
  * @param set the name from `--set`, which its members have in their metadata
  * @param changes the other changes
- * @throws CliError if a listing is incomplete; UsageError if nothing of the set would remain, or if
- *   the files have consumers of a stream that would be deleted
+ * @throws CliError if a listing is incomplete; UsageError if the files define only resources of
+ *   others, or have consumers of a stream that would be deleted
  */
 export async function findObsolete(
   api: JetStreamApi,
@@ -41,8 +41,7 @@ export async function findObsolete(
   set: string,
   changes: Change[],
 ): Promise<Change[]> {
-  const isInSet = (config: Json) =>
-    isObject(config.metadata) && config.metadata[APPLY_SET_KEY] === set
+  const isInSet = (config: Json) => getMetadata(config)[APPLY_SET_KEY] === set
   const all = await listReachableStreams(api)
   checkReached(listUnreachable(all), 'streams')
   const streams = all.items.filter(isOnline).filter(({config}) => !isTemporaryStream(config))
@@ -107,10 +106,10 @@ export async function findObsolete(
       'add the stream definition, or remove the consumer definitions',
     )
   }
-  if (removals.length > 0 && remainingInSet === 0) {
+  if (removals.length > 0 && remainingInSet === 0 && wanted.size > 0) {
     throw new UsageError(
       `--prune would delete all of set ${set}, because the files define none of its resources`,
-      'check -f and --set; to delete the whole set, delete its streams with `nats stream rm`',
+      'check -f and --set; to delete the whole set, apply a file with only `streams: []`',
     )
   }
 

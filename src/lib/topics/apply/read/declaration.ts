@@ -12,7 +12,8 @@ export type DeclarationKind =
   | 'stream'
   // Nothing but a name. Unlike an addition, it counts as the definition of the stream.
   | 'bareStream'
-  // Consumers, keys or a protection without settings, for a stream that may be defined elsewhere.
+  // Consumers, keys or a protection without settings, for a stream or consumer that may be defined
+  // elsewhere.
   | 'addition'
   | 'consumer'
 

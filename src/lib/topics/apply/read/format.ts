@@ -1,7 +1,7 @@
 import {findSimilarWord} from '#core/base/flag-words.ts'
 import type {Json} from '#core/base/json.ts'
 import {joinWithAnd, quote, quoteForShell} from '#core/base/text.ts'
-import type {YamlEntry, YamlValue} from '#core/documents/yaml.ts'
+import type {YamlDocument, YamlEntry, YamlValue} from '#core/documents/yaml.ts'
 import {KV, OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
@@ -81,6 +81,12 @@ export function readRoot(source: FileReading, root: YamlValue): Declaration[] {
       ? readItems(source, items).flatMap((item) => readStream(source, item, section))
       : []
   })
+}
+
+/** Whether a document says `streams: []`. An empty document or value can be a mistake. */
+export function listsNoStreams(document: YamlDocument, root: YamlValue): boolean {
+  const streams = document.isMapping(root) && document.entries(root, 'the file').get('streams')
+  return Boolean(streams && document.isList(streams))
 }
 
 /** Adds errors for keys at the top of a file that have no meaning there. */
@@ -229,7 +235,11 @@ function classifyStream(fields: Json, hasAdditions: boolean): DeclarationKind {
 /** Reads an item of the `consumers` of a stream. */
 function readNestedConsumer(source: FileSource, item: YamlValue, stream: string): Declaration {
   const config = readConfigFields(source, item, CONSUMER_FIELDS, 'a consumer', PROTECTION)
-  const protection = readProtection(source, source.document.entries(item, 'a consumer'), PROTECTION)
+  const entries = source.document.entries(item, 'a consumer')
+  const protection = readProtection(source, entries, PROTECTION)
   const consumer = String(config.name ?? config.durable_name ?? '')
-  return {kind: 'consumer', stream, consumer, config, at: item.at, ...protection}
+  const hasSettings = Object.keys(config).some((key) => key !== 'name' && key !== 'durable_name')
+  const isAddition = !hasSettings && PROTECTION.some((key) => entries.has(key))
+  const kind = isAddition ? 'addition' : 'consumer'
+  return {kind, stream, consumer, config, at: item.at, ...protection}
 }

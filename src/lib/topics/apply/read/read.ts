@@ -7,14 +7,15 @@ import {YamlDocument} from '#core/documents/yaml.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {withoutPastPause} from '#core/jetstream/config/consumer-fields.ts'
 import {ownMetadata} from '#core/jetstream/config/metadata.ts'
+import {APPLY_FIELDS_KEY} from '#core/jetstream/config/set-marks.ts'
 import {inputName, readInputText} from '#core/message/stdin.ts'
 import {readNamedBytes} from '#core/os/files.ts'
 import {forwardTo, type Reporter} from '#core/output/reporter.ts'
 import {overrideFields} from '../config/configure.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
-import {isStreamDefinition, type LocatedDeclaration} from './declaration.ts'
+import type {LocatedDeclaration} from './declaration.ts'
 import {expandPath} from './files.ts'
-import {type FileReading, readRoot} from './format.ts'
+import {type FileReading, listsNoStreams, readRoot} from './format.ts'
 import {type Keys, MAX_VALUE_SIZE} from './keys.ts'
 import {describeOverrides} from './overrides.ts'
 import {type FileCandidate, selectFiles} from './select-files.ts'
@@ -25,19 +26,21 @@ const HINT = 'nats help apply-files describes the files'
 const TEMPLATE_HINT = 'render Helm templates first: helm template CHART | nats diff -f -'
 const MAX_SHOWN = 30
 
-/** The wanted fields of a consumer. */
-export type WantedConsumer = Protection & {config: Json}
-/**
- * The wanted fields of a stream and its consumers. Without `config`, only its consumers are in the
- * files.
- */
-export type WantedStream = Protection & {
-  config?: Json
-  consumers: Map<string, WantedConsumer>
-  keys?: Keys
+/** What the files say about a stream or consumer. */
+export type WantedEntry = Protection & {
+  /** The wanted fields. */
+  config: Json
   /** The files have only consumers, keys or a protection for it, so it may be defined elsewhere. */
   hasOnlyAdditions?: boolean
+  /** The files have a pause that has ended, which `config` omits. */
+  hasPastPause?: boolean
+  /** The fields for its metadata; see reset.ts. */
+  record?: string[]
+  /** The fields in `config` whose reset needs `--allow-delete`. */
+  riskyResets?: string[]
 }
+/** Without `config`, only the consumers of the stream are in the files. */
+export type WantedStream = Partial<WantedEntry> & {consumers: Map<string, WantedEntry>; keys?: Keys}
 /** By the name of the stream. */
 export type Wanted = Map<string, WantedStream>
 
@@ -49,6 +52,8 @@ type Options = {
   account?: string
   /** The context in use. A file for another context is refused. */
   context?: string
+  /** Whether files may define nothing, if one of them says `streams: []`. */
+  mayBeEmpty?: boolean
   /** Receives the paths of files with values of keys. */
   opened?: (file: string) => void
 }
@@ -94,15 +99,22 @@ export async function readManifests(paths: string[], options: Options): Promise<
   }
 
   for (const note of notes) options.reporter.notice(note)
-  if (selected.length === 0) {
-    throw new UsageError(
-      `${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`,
-      HINT,
-    )
-  }
+  if (selected.length === 0) checkMayBeEmpty(files, paths, options)
 
   for (const warning of describeOverrides(selected, paths)) options.reporter.warn(warning)
   return merge(selected)
+}
+
+/** @throws UsageError unless the files are meant to delete a set */
+function checkMayBeEmpty(files: ParsedFile[], paths: string[], {mayBeEmpty}: Options): void {
+  const isMeantEmpty =
+    files.some((file) => file.listsNoStreams) &&
+    files.every(({declarations}) => declarations.length === 0)
+  if (isMeantEmpty && mayBeEmpty) return
+  throw new UsageError(
+    `${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`,
+    isMeantEmpty ? 'to delete all resources of a set, pass --set NAME --prune' : HINT,
+  )
 }
 
 /** Errors and notices are kept until it is known whether the file is configuration. */
@@ -110,6 +122,7 @@ type ParsedFile = Omit<FileCandidate, 'declarations'> & {
   declarations: LocatedDeclaration[]
   problems: string[]
   notes: string[]
+  listsNoStreams?: boolean
   isTemplate?: boolean
   error?: CliError
 }
@@ -131,7 +144,7 @@ async function readCandidate(
 
   try {
     const text = await readInputText(file, {name: inputName(file), maxSize: MAX_APPLY_BYTES})
-    const {declarations, problems} = readFile(text, file, {
+    const {declarations, problems, listsNoStreams} = readFile(text, file, {
       ...options,
       opened,
       reporter: forwardTo(({text}) => notes.push(text)),
@@ -142,6 +155,7 @@ async function readCandidate(
       ...candidate,
       declarations: withArgument,
       problems,
+      listsNoStreams,
       isTemplate: problems.length > 0 && isTemplate(text),
     }
   } catch (error) {
@@ -162,7 +176,11 @@ export function readFile(
   text: string,
   file: string,
   {env, reporter, context, opened}: Options,
-): {declarations: Omit<LocatedDeclaration, 'file' | 'argument'>[]; problems: string[]} {
+): {
+  declarations: Omit<LocatedDeclaration, 'file' | 'argument'>[]
+  problems: string[]
+  listsNoStreams?: boolean
+} {
   const shown = file === '-' ? 'stdin' : file
   try {
     const document = YamlDocument.ofMany(text, shown, HINT)
@@ -184,6 +202,8 @@ export function readFile(
     return {
       declarations: declarations.map((one) => ({...one, place: document.place(one.at)})),
       problems: document.faults,
+      listsNoStreams:
+        declarations.length === 0 && document.roots.some((root) => listsNoStreams(document, root)),
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
@@ -230,25 +250,32 @@ function findRepetition(
 /** Later fields override earlier ones. */
 function merge(all: LocatedDeclaration[]): Wanted {
   const wanted: Wanted = new Map()
-  const definedStreams = new Set(all.filter(isStreamDefinition).map(({stream}) => stream))
+  const defined = new Set(all.filter(({kind}) => kind !== 'addition').map(formatAssetTitle))
   for (const {stream, consumer, config, keys, ...protection} of all) {
     const wantedStream: WantedStream = wanted.get(stream) ?? {consumers: new Map()}
     wanted.set(stream, wantedStream)
     const {name: _, ...fields} = withoutPastPause(config)
-    if (isObject(fields.metadata)) fields.metadata = ownMetadata(fields)
+    if (isObject(fields.metadata)) {
+      // Only the server has the current record. The output of `stream info` has an old one.
+      const {[APPLY_FIELDS_KEY]: _, ...metadata} = ownMetadata(fields)
+      fields.metadata = metadata
+    }
+    const hasOnlyAdditions = !defined.has(formatAssetTitle({stream, consumer}))
 
     if (consumer === undefined) {
       overrideProtection(wantedStream, protection)
       wantedStream.config = overrideFields(wantedStream.config, fields)
-      wantedStream.hasOnlyAdditions = !definedStreams.has(stream)
+      wantedStream.hasOnlyAdditions = hasOnlyAdditions
       if (keys) wantedStream.keys = new Map([...(wantedStream.keys ?? []), ...keys])
     } else {
-      const wantedConsumer: WantedConsumer = wantedStream.consumers.get(consumer) ?? {
+      const wantedConsumer: WantedEntry = wantedStream.consumers.get(consumer) ?? {
         config: {durable_name: consumer},
       }
       wantedStream.consumers.set(consumer, wantedConsumer)
       overrideProtection(wantedConsumer, protection)
       wantedConsumer.config = overrideFields(wantedConsumer.config, fields)
+      wantedConsumer.hasOnlyAdditions = hasOnlyAdditions
+      wantedConsumer.hasPastPause ||= 'pause_until' in config && !('pause_until' in fields)
     }
   }
   return wanted

@@ -3,30 +3,32 @@ import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
 import {sanitize} from '#core/output/sanitize.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import type {Change} from '../plan/change.ts'
-import {renderChange, summarizeChanges} from './render.ts'
+import type {Plan} from '../plan/plan.ts'
+import {describeUnmanaged, renderChange, summarizeChanges} from './render.ts'
 
 /** Comments on GitHub have at most 65,536 characters. */
 const MAX_BLOCK_LINES = 50
 const MAX_LINE_LENGTH = 300
 
 /**
- * Renders a plan as a comment for a pull request. Problems and changes that delete messages or
- * positions come first, because long lines and lists are cut off.
+ * Renders a plan as a comment for a pull request. Problems, changes that delete messages or
+ * positions, and risky resets come first, because long lines and lists are cut off.
  */
-export function renderMarkdown(changes: Change[]): string {
-  if (changes.length === 0) return 'No changes to NATS'
-
+export function renderMarkdown({changes, unmanaged}: Plan): string {
   const deletes = (change: Change) => !change.forbidden && isLoss(change)
   const losses = changes.filter(deletes)
-  const others = changes.filter((change) => !deletes(change))
+  const others = changes
+    .filter((change) => !deletes(change))
+    .sort((a, b) => Number(!a.riskyResets) - Number(!b.riskyResets))
   const problems = changes
     .filter(({problem, forbidden}) => problem && !forbidden)
     .map((change) => `${formatAssetTitle(change)}: ${change.problem}`)
   return [
-    `**NATS: ${summarizeChanges(changes)}**`,
+    changes.length > 0 ? `**NATS: ${summarizeChanges(changes)}**` : 'No changes to NATS',
     ...(problems.length > 0 ? ['**Not possible:**', block(problems)] : []),
     ...(losses.length > 0 ? ['**Deletes data:**', block(losses.map(renderChange))] : []),
     ...(others.length > 0 ? [block(others.map(renderChange))] : []),
+    ...(unmanaged.length > 0 ? [block(unmanaged.map(describeUnmanaged))] : []),
   ].join('\n\n')
 }
 

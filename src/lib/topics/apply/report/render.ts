@@ -10,14 +10,15 @@ import {
   listDifferences,
   unsetValue,
 } from '#core/jetstream/config/fields.ts'
-import {APPLY_SET_KEY} from '#core/jetstream/config/metadata.ts'
+import {withoutSetMarks} from '#core/jetstream/config/set-marks.ts'
 import {counted} from '#core/output/human.ts'
 import {paragraph} from '#core/output/paragraph.ts'
 import {join, type Span, styles, type Text} from '#core/output/sanitize.ts'
-import {formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
+import {type Asset, formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
 import {isTemporaryStream} from '../config/temporary.ts'
 import type {Change, ChangeAction, ConsumerChange, KeyChange, StreamChange} from '../plan/change.ts'
 import {PREVENT_DELETE} from '../plan/protection.ts'
+import type {Unmanaged} from '../plan/unmanaged.ts'
 import {BUCKET_NAMES} from '../read/format.ts'
 import {withUnit} from '../read/values.ts'
 
@@ -33,6 +34,8 @@ export const toRecord = (change: Change) => ({
   differences: change.differences,
   /** Fields that the server cannot change: `apply --recreate` is needed. */
   fixed: change.fixed,
+  /** Fields that are no longer in the files, and whose reset needs `--allow-delete`. */
+  risky_resets: change.riskyResets,
   /** Number of messages that are deleted. */
   messages: change.messages,
   /** Whether `messages` is a maximum, because the exact number is not known. */
@@ -78,12 +81,36 @@ export const renderChange = (change: Change): string =>
 export const describeChange = (change: Change): string =>
   formatAssetTitle(change) + renderDetails(change)
 
+/**
+ * Why a change needs `--allow-delete`; empty if it does not.
+ *
+ * @param deletesSet whether the files define nothing
+ */
+export function describeRisk(change: Change, deletesSet: boolean): string {
+  // A change is both an operation and its loss. The first description is that of the messages.
+  const loss = change.messages > 0 ? describeLoss(change, change)[0] : undefined
+  const fields = nameRiskyResets(change)
+  const reset = fields && `resets ${fields}, which the files no longer set`
+  const risks = [reset, loss].filter(Boolean).join('; ')
+  return risks || (deletesSet ? 'is deleted with the whole set' : '')
+}
+
+const nameRiskyResets = (change: Change): string | undefined =>
+  change.riskyResets && joinWithAnd(change.riskyResets.map((field) => writtenName(field, change)))
+
+/** `stream ORDERS has settings that are not in the files: max_age 1d` */
+export function describeUnmanaged(unmanaged: Unmanaged): string {
+  const {config, fields} = unmanaged
+  const settings = fields.map(({field, value}) => renderSetting(unmanaged, config, field, value))
+  return `${formatAssetTitle(unmanaged)} has settings that are not in the files: ${settings.join(', ')}`
+}
+
 const renderHeading = (change: Change): string =>
   `${SIGNS[change.action]} ${formatAssetTitle(change)}`
 
 const KINDS = ['stream', 'bucket', 'object store', 'consumer', 'key'] as const
-const kindOfAsset = (change: Change) =>
-  KINDS.find((kind) => formatAssetTitle(change).startsWith(`${kind} `))
+const kindOfAsset = (asset: Asset) =>
+  KINDS.find((kind) => formatAssetTitle(asset).startsWith(`${kind} `))
 
 /** `3 changes: 1 stream and 1 bucket to create, 1 consumer to update`. */
 export function summarizeChanges(changes: Change[]): string {
@@ -114,6 +141,9 @@ function renderDetails(change: Change, addFlags = (remarks: string) => remarks):
     fixed.length > 0 &&
       !forbidden &&
       `needs --recreate, because ${names.join(', ')} cannot be changed`,
+    change.riskyResets &&
+      !forbidden &&
+      `needs --allow-delete, because the files no longer set ${nameRiskyResets(change)}`,
     ...describeLoss(change, change),
     unchecked && `not checked ${unchecked}`,
     isLeftover && 'left by a run of apply that was killed',
@@ -144,14 +174,14 @@ const listSettings = (change: ConfigChange): string[] =>
 function renderNewSettings(change: ConfigChange): string[] {
   const after: Json = change.after ?? {}
   // A mirror has no subjects.
-  const hidden = ['name', `metadata.${APPLY_SET_KEY}`, ...(after.mirror ? ['subjects'] : [])]
-  return listDifferences(newConfig(change, after), after, getAssetFields(change))
+  const hidden = ['name', ...(after.mirror ? ['subjects'] : [])]
+  return listDifferences(newConfig(change, after), withoutSetMarks(after), getAssetFields(change))
     .filter(({field}) => !hidden.includes(field))
-    .map(
-      ({field, new: value}) =>
-        `${writtenName(field, change)} ${renderValue(field, value, after, getAssetFields(change))}`,
-    )
+    .map(({field, new: value}) => renderSetting(change, after, field, value))
 }
+
+const renderSetting = (asset: Asset, config: Json, field: string, value: unknown): string =>
+  `${writtenName(field, asset)} ${renderValue(field, value, config, getAssetFields(asset))}`
 
 function renderChangedSettings(change: ConfigChange): string[] {
   const {before = {}, after = {}} = change
@@ -166,10 +196,10 @@ function renderChangedSettings(change: ConfigChange): string[] {
 }
 
 /** The name of a field in files: `history` instead of `max_msgs_per_subject` for a bucket. */
-function writtenName(field: string, change: Change): string {
+function writtenName(field: string, asset: Asset): string {
   if (field === `metadata.${PREVENT_DELETE}`) return 'prevent_delete'
   if (field === 'num_replicas') return 'replicas'
-  const isBucket = change.consumer === undefined && kindOfAsset(change) !== 'stream'
+  const isBucket = asset.consumer === undefined && kindOfAsset(asset) !== 'stream'
   return (isBucket && BUCKET_NAMES[field]) || field
 }
 

@@ -3,6 +3,7 @@ import {isObject, type Json} from '#core/base/json.ts'
 import {joinWithAnd} from '#core/base/text.ts'
 import {type ConsumerConfig, isPush, listFilters} from '#core/jetstream/api/consumers.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {withoutSetMarks} from '#core/jetstream/config/set-marks.ts'
 import {matcher} from '#core/message/subject.ts'
 import {shortList} from '#core/output/human.ts'
 import type {ArchivedConsumer, ArchivedMessage} from '../archive/format.ts'
@@ -21,9 +22,11 @@ export function chooseConsumers(
   const live = isCopy ? saved.filter(({config}) => isPush(config as ConsumerConfig)) : []
   const kept = saved.filter((consumer) => !live.includes(consumer))
   const misfits = kept.filter(({config}) => !fitsReplicas(config as ConsumerConfig, stream))
-  const consumers = kept.map((one) =>
-    misfits.includes(one) ? {...one, config: {...one.config, num_replicas: 0}} : one,
-  )
+  const consumers = kept.map((one) => {
+    const fitting = misfits.includes(one) ? {...one.config, num_replicas: 0} : one.config
+    const config = isCopy ? withoutSetMarks(fitting) : fitting
+    return config === one.config ? one : {...one, config}
+  })
 
   const notes: string[] = []
   if (live.length > 0) {

@@ -102,7 +102,7 @@ describe.each(['2.10', 'newest'] as const)('with nats-server %s', (version) => {
       JSON.stringify({streams: streams.map((one) => ({storage: 'memory', ...one}))}),
     )
     const wanted = await readManifests([file], {env: {}, reporter: SILENT})
-    const plan = () => planChanges(api, wanted, {set: 'all', prune: true})
+    const plan = async () => (await planChanges(api, wanted, {set: 'all', prune: true})).changes
 
     const checked = await plan()
     await predictProblems(api, checked)

@@ -65,7 +65,7 @@ async function recreate({
 
   const api = Object.assign(new RefusingApi(connection, {timeout: 100}), hooks)
   const consumers = new Map([['C', {config: consumer}]])
-  const changes = await planChanges(api, new Map([['S', {config: stream, consumers}]]), {})
+  const {changes} = await planChanges(api, new Map([['S', {config: stream, consumers}]]), {})
   await planned?.()
 
   const outcomes = await applyPlanned(api, changes)

@@ -61,7 +61,7 @@ describe('with a server', async () => {
   atEnd(() => closeConnection(connection))
 
   const api = new JetStreamApi(connection, {timeout: 5000})
-  const plan = async (text: string) => planChanges(api, await read(text), {})
+  const plan = async (text: string) => (await planChanges(api, await read(text), {})).changes
   const apply = async (text: string) => applyPlanned(api, await plan(text))
   const storedIn = async (bucket: string, key: string) =>
     String((await getValue(Bucket.assume(api, bucket), key)).value)
@@ -90,7 +90,7 @@ describe('with a server', async () => {
 
     for (const changes of plans) {
       const shown = [
-        renderMarkdown(changes),
+        renderMarkdown({changes, records: [], unmanaged: []}),
         ...changes.map(renderChange),
         toJson(changes.map(toRecord)),
       ].join()

@@ -419,6 +419,8 @@ streams:
     expect(wanted.get('S')?.consumers.get('C')).toEqual({
       preventDelete: true,
       config: {durable_name: 'C'},
+      hasOnlyAdditions: true,
+      hasPastPause: false,
     })
 
     const manifest =
