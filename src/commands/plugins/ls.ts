@@ -17,7 +17,7 @@ export default class PluginsLs extends NatsCommand {
 
     for (const {name} of plugins.filter(({hidden}) => hidden)) {
       this.reporter.warnUnlessJson(
-        `${name} is now a built-in command; run the plugin with: ${shellLine`nats plugins run ${name}`}`,
+        `${name} is a built-in command; run the plugin with: ${shellLine`nats plugins run ${name}`}`,
       )
     }
 
