@@ -160,7 +160,7 @@ describe('the consumer nats-bench', () => {
     expect(await consumersOf('READ')).toEqual([])
   })
 
-  test('is replaced if a killed benchmark or an earlier version left it behind', async () => {
+  test('is replaced if a killed benchmark left it behind, also with other settings', async () => {
     const running = await startSlow()
     running.kill('SIGKILL')
     await running.done

@@ -131,7 +131,7 @@ test('a plan is checked before it runs', async () => {
   await nats.fails('kv info BOTH', 3, 'BOTH')
 })
 
-test('agents get the same plan whether or not a default was given, as older versions expect', () => {
+test('agents get the same plan whether or not a default was given', () => {
   const given = createPlan('kv put', {storage: 'file', replicas: 1}, undefined)
   expect(toOfferedPlan(given)).toEqual(createPlan('kv put', {}, undefined))
 })
