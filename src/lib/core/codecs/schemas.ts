@@ -6,6 +6,7 @@ import {matcher} from '#core/message/subject.ts'
 import {statIfExists} from '#core/os/files.ts'
 import type {Codec} from './codec.ts'
 import type {FormatName} from './kind.ts'
+import {loadAvro} from './load.ts'
 import {findHeader, isSpecific, parseSchemaFlag, type SchemaFlag} from './schema-flag.ts'
 
 /** The flags that describe schemas. */
@@ -146,7 +147,7 @@ async function openCodec(
     return openProtobuf(file, type, {importPaths, printsDefaults, mayChooseLater})
   }
 
-  const {openAvro, openAvroTypes} = await import('./formats/avro.ts')
+  const {openAvro, openAvroTypes} = await loadAvro()
   const others = all
     .filter((other) => other !== flag && other.format === 'avro')
     .map((other) => other.file)

@@ -2,7 +2,7 @@ import {gzipSync} from 'node:zlib'
 import {describe, expect, test} from 'vitest'
 import {gzip} from '#core/codecs/compressions/gzip.ts'
 import {s2} from '#core/codecs/compressions/s2.ts'
-import {zstd} from '#core/codecs/compressions/zstd.ts'
+import {loadZstd} from '#core/codecs/compressions/zstd.ts'
 import {generator} from '#support/random/random.ts'
 
 const MIB = 1024 * 1024
@@ -23,7 +23,8 @@ describe('gzip', () => {
   })
 })
 
-describe('zstd', () => {
+describe('zstd', async () => {
+  const zstd = await loadZstd()
   /**
    * Written by the reference implementation: with the size in the header, and as a stream without
    * it.

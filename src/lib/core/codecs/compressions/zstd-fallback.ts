@@ -1,6 +1,6 @@
 import {decompress} from 'fzstd'
+import xxhash from 'xxhash-wasm'
 import {tooLargeDecompressed} from './limit.ts'
-import {computeChecksum} from './xxhash.ts'
 import {CHECKSUM_BYTES, MAX_BLOCK_BYTES, type ZstdFrame} from './zstd-frames.ts'
 
 // Without a buffer for its output, fzstd allocates the window that a frame declares, and copies it
@@ -16,22 +16,33 @@ const LAST_BLOCK = Buffer.from([(MARK.length << 3) | 1, 0, 0, ...MARK])
  */
 const sharedOutput = Buffer.alloc(4 * MAX_BLOCK_BYTES)
 
-/**
- * Decompresses a frame on Node 20, which has no zstd.
- *
- * @throws Error for damaged data, or more than `limit` bytes
- */
-export function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
-  const {bytes, size, maxSize, hasChecksum} = frame
+/** Returns a function that decompresses a frame on Node 20, which has no zstd. */
+export async function openFallback(): Promise<(frame: ZstdFrame, limit: number) => Buffer> {
+  const {h64Raw} = await xxhash()
+  return (frame, limit) => {
+    const content = decompressWithLibrary(frame, limit)
+    if (!frame.hasChecksum) return content
+
+    // The checksum is the lower half of XXH64.
+    const expected = frame.bytes.readUInt32LE(frame.bytes.length - CHECKSUM_BYTES)
+    if (Number(BigInt.asUintN(32, h64Raw(content))) !== expected) {
+      throw new Error('its checksum is wrong')
+    }
+    return content
+  }
+}
+
+/** @throws Error for damaged data, or more than `limit` bytes */
+function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
+  const {size, maxSize} = frame
   // The library keeps the literals of a block in the output, at the end of the space for a whole
   // block. A declared size has room for them, but `limit` can end in the middle of a block.
   const length = (size ?? Math.min(maxSize, limit) + MAX_BLOCK_BYTES) + MARK.length
   const output =
     length <= sharedOutput.length ? sharedOutput.subarray(0, length) : Buffer.alloc(length)
 
-  let content: Buffer
   try {
-    content = decompressInto(output, frame)
+    return decompressInto(output, frame)
   } catch (error) {
     sharedOutput.fill(0)
     const mayExceedLimit = size === undefined && maxSize > limit
@@ -39,14 +50,6 @@ export function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
       ? tooLargeDecompressed()
       : new Error('it is damaged')
   }
-
-  if (
-    hasChecksum &&
-    computeChecksum(content) !== bytes.readUInt32LE(bytes.length - CHECKSUM_BYTES)
-  ) {
-    throw new Error('its checksum is wrong')
-  }
-  return content
 }
 
 function decompressInto(output: Buffer, frame: ZstdFrame): Buffer {
