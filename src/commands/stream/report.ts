@@ -1,4 +1,5 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, type FlagValues, textFlag, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -54,6 +55,13 @@ export default class StreamReport extends NatsCommand {
   async run() {
     const {flags} = await this.parse(StreamReport)
     this.checkOutputFile(flags.dot)
+    const usesStdout =
+      !this.jsonOutput &&
+      flags.dot !== undefined &&
+      findPipeOrDevice(flags.dot) === STDOUT_DESCRIPTOR
+    if (usesStdout && flags.csv) {
+      throw new UsageError('--csv and --dot would both write to stdout', 'give --dot a file name')
+    }
     if (flags.watch === undefined) this.notice('Obtaining Stream stats')
     const api = await this.jetstream()
 
@@ -75,12 +83,7 @@ export default class StreamReport extends NatsCommand {
       const {toDot} = await import('#topics/stream/dot.ts')
       writePrivateReport(flags.dot, toDot(result.replication), this.reporter)
     }
-    const usesStdout =
-      !this.jsonOutput &&
-      flags.dot !== undefined &&
-      findPipeOrDevice(flags.dot) === STDOUT_DESCRIPTOR
     if (flags.csv) {
-      if (usesStdout) this.warn('--csv and --dot both write to stdout; give a file name')
       this.log(renderReportCsv(result.streams).trimEnd())
     } else if (result.streams.length > 0 || unreachable.length === 0) {
       // If --dot writes to stdout, the report goes to stderr.

@@ -48,10 +48,7 @@ type Format = keyof typeof REPORTS
 export type ReportPaths = {[format in Format]?: string | undefined}
 
 export type Reports = {
-  /**
-   * Whether a report goes to stdout, so that the text of the result must go to stderr. False with
-   * --json, which prints no such text.
-   */
+  /** Whether a report goes to stdout, so that the text of the result must go to stderr. */
   usesStdout: boolean
   /**
    * Writes each file completely or not at all. Returns a sentence about each.
@@ -89,11 +86,14 @@ export function prepareReports(paths: ReportPaths, reporter: Reporter, isJson = 
 
   const onStdout = files.find(({target}) => target === STDOUT)
   if (onStdout && isJson) {
-    reporter.warn(`--json and --${onStdout.format} both write to stdout; give a file name`)
+    throw new UsageError(
+      `--json and --${onStdout.format} would both write to stdout`,
+      `give --${onStdout.format} a file name`,
+    )
   }
 
   return {
-    usesStdout: onStdout !== undefined && !isJson,
+    usesStdout: onStdout !== undefined,
     async write(results, commandResult, findings) {
       const notices: string[] = []
       for (const {format, path} of files) {
