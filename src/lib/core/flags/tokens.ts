@@ -98,7 +98,7 @@ export function readToken(words: string[], flags: Flags, at = 0, word = words[at
   if (!hasEquals) return attached ? {...token, rest: `-${attached}`} : token
 
   const isTrue = readBoolean(value)
-  // Scripts may rely on oclif, which treats the value of a switch as a separate word.
+  // As in oclif, any other value is a separate word: `--json=ORDERS` is `--json ORDERS`.
   return isTrue === undefined
     ? {...token, value, rest: value}
     : setSwitch({...token, value}, isTrue)

@@ -83,8 +83,7 @@ function findSkippedFiles(
   const unnamed = inSubfolders.filter(({file}) => !namedFiles.has(resolve(file)))
   const ambiguous = unnamed.find((one) => !environmentFolders.has(subfolderName(one)))
   if (ambiguous) {
-    // The first release read no subfolders, and the second one all of them, so an existing command
-    // line can mean either.
+    // It may be a part of the configuration, or belong to another environment.
     throw new UsageError(
       `-f is ambiguous: it does not name ${ambiguous.file}, but names other files in the subfolders of ${folder}`,
       `to include the file, add it or its folder with -f; to exclude it, list the files in ${folder} instead of the folder`,

@@ -326,7 +326,7 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
     })),
   }))
 
-/** Scripts rely on `lost` being a number. */
+/** As in a result, `lost` is 0 if it was not measured. */
 const getJsonValue = (result: BenchmarkResult, name: FigureName): number | undefined =>
   isUnmeasuredLoss(result, name) ? 0 : summarizeFigure(result, name)?.value
 
