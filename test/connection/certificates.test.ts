@@ -47,6 +47,19 @@ describe('the name of a server', () => {
     expect(await publish('n1.a.test')).toMatchObject(refused('is not valid for n1.a.test'))
   })
 
+  test('matches a wildcard for a short domain, and with an underscore in its first label', async () => {
+    const publish = await serve(await root.issue('server', {hosts: ['*.nats', '*.a.test']}))
+    for (const host of ['n1.nats', 'n_0.a.test']) {
+      expect(await publish(host), host).toMatchObject(ACCEPTED)
+    }
+    expect(await publish('nats')).toMatchObject(refused('is not valid for nats,'))
+  })
+
+  test('matches no common name that is a wildcard for a top-level domain', async () => {
+    const publish = await serve(await root.issue('*.nats', {hosts: []}))
+    expect(await publish('n1.nats')).toMatchObject(refused('is not valid for n1.nats'))
+  })
+
   test('is not the common name if there is an alternative name of any kind', async () => {
     const publish = await serve(await root.issue(HOST, {hosts: ['me@a.test']}))
     expect(await publish()).toMatchObject(refused(`is not valid for ${HOST}`))

@@ -28,19 +28,36 @@ function acknowledgeThree() {
     acks.add(reply, 0, reply.length, sequence, 10)
   }
 
+  const answer = (subject: string, headers = '') => {
+    const chunk = Buffer.from(subject + headers)
+    const end = subject.length
+    const frame = {chunk, subjectStart: 0, subjectEnd: end, headersStart: end, start: chunk.length}
+    replies.message(frame as Frame)
+  }
+
   add(1)
   acks.sendForConfirmation()
-  const chunk = Buffer.from('inbox.1')
-  const end = chunk.length
-  replies.message({chunk, subjectStart: 0, subjectEnd: end, headersStart: end, start: end} as Frame)
+  answer('inbox.1')
   expect(acks.areConfirmed).toBe(true)
 
   add(2)
   add(3)
   acks.sendMostlyUnconfirmed()
   expect(sent.splice(0).at(-1)).toBe('PUB ack.2 4\r\n+ACK\r\nPUB ack.3 4\r\n+ACK\r\n')
-  return {acks, sent}
+  return {acks, sent, answer}
 }
+
+test('"no responders" is no confirmation, so they are sent again', () => {
+  const {acks, sent, answer} = acknowledgeThree()
+  acks.resend(true)
+  answer('inbox.2', 'NATS/1.0 503\r\n\r\n')
+  expect(acks.areConfirmed).toBe(false)
+
+  acks.resend(true)
+  expect(sent).toEqual([REPEATED, REPEATED])
+  answer('inbox.2')
+  expect(acks.areConfirmed).toBe(true)
+})
 
 test('after a reconnect, they are sent again at once and ask for a confirmation', () => {
   const {acks, sent} = acknowledgeThree()
