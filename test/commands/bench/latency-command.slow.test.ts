@@ -2,6 +2,7 @@ import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {testWithDevice} from '#support/linux.ts'
 import {testRefusals} from '#support/run/refusals.ts'
 import {freePorts, startLeafNode, startServer} from '#support/servers/server.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
@@ -42,7 +43,9 @@ test('latency prints the result of a benchmark, and saves the distribution', asy
   expect(readFileSync(`${file}.histogram`, 'utf8')).toMatch(
     /Value +Percentile +TotalCount .*#\[Max +=/s,
   )
+})
 
+testWithDevice('latency writes its histogram to a device', async () => {
   const device = await nats(
     `latency --server-b ${leaf.url} --rate 100 --duration 100ms --histogram /dev/null`,
   )

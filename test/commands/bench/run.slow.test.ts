@@ -128,7 +128,8 @@ describe('an invalid plan', () => {
     const cwd = folderWith('')
     await nats.fails('bench run nothere.yaml', 3, '"nothere.yaml": there is no such file', {cwd})
     await nats.fails('bench run .', 1, '"." is a folder', {cwd})
-    await nats.fails('bench run /dev/zero', 1, '"/dev/zero" is ', {cwd})
+    const long = await nats.shell('head -c 50000000 /dev/zero | nats bench run /dev/stdin', {cwd})
+    expect(long).toMatchObject({code: 1, stderr: expect.stringContaining('is too large')})
 
     await nats.fails(
       'bench run plan.yaml',

@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
-import {testOnLinux} from '#support/linux.ts'
+import {testWithLinuxDevice} from '#support/linux.ts'
 import {startRecordingProxy} from '#support/proxies/record.ts'
 import {nats as program} from '#support/run/cli.ts'
 import {testRefusals} from '#support/run/refusals.ts'
@@ -131,7 +131,7 @@ test.each([1, 5])(
   60_000,
 )
 
-testOnLinux('/dev/full', 'kv export reports a full disk', async () => {
+testWithLinuxDevice('kv export reports a full disk', async () => {
   const kv = await kvm.create('DISK')
   await kv.put('k', 'v')
   await nats.fails('kv export DISK --output /dev/full', 1, 'no space left')

@@ -3,7 +3,7 @@ import {readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
-import {READER_EVENT, testOnLinux} from '#support/linux.ts'
+import {READER_EVENT, testOnLinux, testWithLinuxDevice} from '#support/linux.ts'
 import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
 import {startSlowProxy} from '#support/proxies/slow.ts'
 import {nats as program} from '#support/run/cli.ts'
@@ -199,7 +199,7 @@ test('get follows links to objects, and reports links to deleted objects, bucket
   )
 })
 
-testOnLinux('/dev/full', 'get reports a full disk, and a limit on the size of files', async () => {
+testWithLinuxDevice('get reports a full disk, and a limit on the size of files', async () => {
   await put('big', randomBytes(8 * MB))
   const {cwd, ls} = folder()
   await nats.fails('object get OB big -O /dev/full', 1, 'cannot write /dev/full: no space left', {

@@ -1,6 +1,5 @@
 import {randomBytes} from 'node:crypto'
 import {
-  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -108,12 +107,21 @@ test('an interrupted sync leaves only whole objects', async () => {
 
 test('sync --down does not write outside the folder', async () => {
   const cwd = createFolder({})
-  const bad = ['../out', '/tmp/natscli-out', 'a/../../out', './x', 'a//b', 'nul\0', 'up/x', 'here']
+  const outside = temporaryFolder()
+  const bad = [
+    '../out',
+    join(outside, 'out'),
+    'a/../../out',
+    './x',
+    'a//b',
+    'nul\0',
+    'up/x',
+    'here',
+  ]
   const bucket = await bucketWith({
     good: 'good',
     ...Object.fromEntries(bad.map((name) => [name, 'bad'])),
   })
-  const outside = temporaryFolder()
   writeFileSync(join(outside, 'target'), 'untouched')
   symlinkSync(outside, join(cwd, 'dir', 'up'))
   symlinkSync(join(outside, 'target'), join(cwd, 'dir', 'here'))
@@ -129,7 +137,6 @@ test('sync --down does not write outside the folder', async () => {
   expect(readdirSync(cwd)).toEqual(['dir'])
   expect(readdirSync(outside)).toEqual(['target'])
   expect(readFileSync(join(outside, 'target'), 'utf8')).toBe('untouched')
-  expect(existsSync('/tmp/natscli-out')).toBe(false)
 })
 
 test('sync --down reports a damaged object, and gets the others', async () => {

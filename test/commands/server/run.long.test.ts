@@ -252,7 +252,9 @@ describe('the system account', () => {
   })
 
   test('does not stop the server if its login cannot be saved', async () => {
-    const {command, url} = await running([], {env: {XDG_CACHE_HOME: '/dev/null'}})
+    const file = join(temporaryFolder(), 'file')
+    await writeFile(file, '')
+    const {command, url} = await running([], {env: {XDG_CACHE_HOME: file}})
     await command.waitFor('stderr', /WARNING: could not save the login/)
     expect((await nats(`pub a b -s ${url}`)).code).toBe(0)
   })

@@ -3,12 +3,12 @@ import * as fs from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {atEnd, temporaryFolder} from '#support/lifetime.ts'
+import {isRoot, testWithDevice} from '#support/linux.ts'
 import {startServer} from '#support/servers/server.ts'
 
 const {nats} = await startServer({jetstream: true})
 await nats.each(['object add O', 'kv add K', 'kv put K content 1'])
 await nats('object put O --name f', {stdin: 'content'})
-const isRoot = process.getuid!() === 0
 const canMount =
   fs.existsSync('/proc/self/ns/mnt') && spawnSync('unshare', ['-rm', 'true']).status === 0
 
@@ -109,7 +109,7 @@ describe.runIf(canMount)('on a volume with room for one copy', () => {
   })
 })
 
-test('a download to a redirected /dev/stdout has no status line in it', async () => {
+testWithDevice('a download to a redirected /dev/stdout has no status line in it', async () => {
   const script = 'nats object get O f --force --output /dev/stdout > out; cat out'
   expect((await nats.shell(script, {cwd: temporaryFolder()})).stdout).toMatch(/^content/)
 })

@@ -20,6 +20,7 @@ import {beforeEach, describe, expect, onTestFinished, test, vi} from 'vitest'
 import {describeError} from '#core/base/errors.ts'
 import {replaceFile} from '#core/os/files.ts'
 import {withLock} from '#core/os/lock.ts'
+import {testWithDevice} from '#support/linux.ts'
 
 const TIMEOUT = 150
 let folder: string
@@ -108,8 +109,7 @@ describe('withLock', () => {
   })
 })
 
-// As root, a failure would replace /dev/null of the machine. .ci/run uses another user.
-test.skipIf(process.getuid?.() === 0)('replaceFile never replaces a device', () => {
+testWithDevice('replaceFile never replaces a device', () => {
   const path = join(folder, 'link')
   symlinkSync('/dev/null', path)
   replaceFile(path, 'text')

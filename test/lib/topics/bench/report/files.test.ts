@@ -10,6 +10,7 @@ import {
   totals,
 } from '#support/fixtures/bench-results.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {testWithDevice} from '#support/linux.ts'
 import {prepareReports, toCsv, toHgrm} from '#topics/bench/report/files.ts'
 import {labelResults} from '#topics/bench/result/selection.ts'
 
@@ -169,6 +170,9 @@ describe('files', () => {
     expect(() => prepareReports({csv: at('link'), html: at('file')}, SILENT)).toThrow(
       '--csv and --html write to the same file',
     )
+  })
+
+  testWithDevice('can share a device', () => {
     expect(() => prepareReports({csv: '/dev/null', html: '/dev/null'}, SILENT)).not.toThrow()
   })
 
