@@ -172,3 +172,29 @@ test('a record that the user may not save is a warning', async () => {
     stderr: expect.stringContaining('could not record which fields the files set for stream A'),
   })
 })
+
+test('on 2.10, consumer_limits that leave the files are named, because the server refuses the reset', async () => {
+  const {nats} = await startServer({jetstream: true, version: '2.10'})
+  const apply = (fields: string) =>
+    nats('apply - --set s --yes', {
+      stdin: `streams: [{name: S, subjects: [s], ${fields}consumers: [{name: C}]}]`,
+    })
+
+  await apply('max_msgs: 2, consumer_limits: {max_ack_pending: 500}, ')
+  expect(await apply('')).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('~ stream S: max_msgs 2 → unlimited\n'),
+    stderr: expect.stringContaining('not in the files: consumer_limits.max_ack_pending 500'),
+  })
+})
+
+test('on 2.10, a consumer with only a durable name equals its export', async () => {
+  const {nats, url} = await startServer({jetstream: true, version: '2.10'})
+  const {api, createStream} = await connectTo(url)
+  await createStream('RAW')
+  const config = {durable_name: 'C', ack_policy: 'explicit'}
+  await api('CONSUMER.DURABLE.CREATE.RAW.C', {stream_name: 'RAW', config})
+
+  const {stdout} = await nats('export')
+  expect(await nats('diff -', {stdin: stdout})).toMatchObject({code: 0, stderr: ''})
+})

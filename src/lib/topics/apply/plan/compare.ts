@@ -32,7 +32,8 @@ export function compareAsset(
   const subject = {...asset, kind: asset.consumer === undefined ? 'stream' : 'consumer'} as const
   if (!before) return {...subject, action: 'create', after, differences: [], fixed: []} as Compared
 
-  const all = listDifferences(before, after, getAssetFields(asset))
+  // Older servers leave out the name of a consumer that was created with only `durable_name`.
+  const all = listDifferences({...before, name: after.name}, after, getAssetFields(asset))
   if (all.length === 0) return undefined
 
   const differences = all.filter(({field}) => field !== `metadata.${APPLY_FIELDS_KEY}`)

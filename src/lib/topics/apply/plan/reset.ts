@@ -61,29 +61,52 @@ function planResets(
   const recorded = metadata[APPLY_FIELDS_KEY]?.split(',') ?? []
   const removed = recorded.filter((field) => !isInFiles(field))
 
-  const resets: Json = {}
-  const riskyResets: string[] = []
   const mayReset = before && (prune || !hasOnlyAdditions)
-  for (const field of mayReset ? removed : []) {
-    // A newer version of this program may have recorded the field.
-    if (!Object.hasOwn(getAssetFields(asset), field)) continue
-
-    const value = chooseResetValue(field, given, version)
-    const withoutReset = configure(asset, before, given)
-    const withReset = configure(asset, before, {...given, [field]: value})
-    const effect = compareAsset(asset, withoutReset, withReset, version)
-    if (effect?.action === 'recreate') continue
-
-    resets[field] = value
-    const isChanged = effect?.differences.some((one) => toTopField(one) === field)
-    if (isChanged && RISKY_FIELDS.includes(field)) riskyResets.push(field)
-  }
+  const {resets, riskyResets} = chooseResets(asset, mayReset ? removed : [], given, before, version)
 
   const written = Object.keys(given).filter(
     (field) => given[field] !== null && !NAME_FIELDS.includes(field),
   )
   const kept = removed.filter((field) => !(field in resets))
   return {config: {...resets, ...given}, record: [...written, ...kept].sort(), riskyResets}
+}
+
+/** The new values of those removed fields that the server can change. */
+function chooseResets(
+  asset: Asset,
+  removed: string[],
+  given: Json,
+  before: Json | undefined,
+  version: string,
+) {
+  const findEffect = (changes: Json) => {
+    const withoutReset = configure(asset, before, given)
+    const withReset = configure(asset, before, {...given, ...changes})
+    return compareAsset(asset, withoutReset, withReset, version)
+  }
+
+  const resets: Json = {}
+  const riskyResets: string[] = []
+  for (const field of removed) {
+    // A newer version of this program may have recorded the field.
+    if (!Object.hasOwn(getAssetFields(asset), field)) continue
+    // Older servers refuse this for a stream with consumers.
+    if (field === 'consumer_limits' && !serverHas(version, 'mayIgnoreUnsetConsumerLimits')) continue
+
+    const value = chooseResetValue(field, given, version)
+    const effect = findEffect({[field]: value})
+    if (effect?.action === 'recreate') continue
+
+    resets[field] = value
+    const isChanged = effect?.differences.some((one) => toTopField(one) === field)
+    // Subjects in the other files also remove a mirror, which cannot be undone.
+    if (field === 'mirror' || (isChanged && RISKY_FIELDS.includes(field))) riskyResets.push(field)
+  }
+
+  // Some fields change only together: `subject_delete_marker_ttl` keeps `allow_msg_ttl` on.
+  const fixed = Object.keys(resets).length > 1 ? findEffect(resets)?.fixed : []
+  for (const field of fixed ?? []) delete resets[field]
+  return {resets, riskyResets}
 }
 
 /** Null would give a duplicate window to a stream with only sources, but a new one has none. */

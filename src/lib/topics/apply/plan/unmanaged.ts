@@ -77,11 +77,13 @@ function compareWithNew({asset, given, config, parent}: Candidate) {
 /** Whether a field has the value that the server derives from the others. */
 function followsOtherFields(name: string, asset: Asset, config: Json): boolean {
   if (name === 'mirror_direct') return !(config as StreamConfig).mirror?.external
+  if (name === 'subjects' && config.mirror) return true
   if (name === 'flow_control' || name === 'idle_heartbeat') {
     return config.ack_policy === 'flow_control'
   }
-  // Before 2.14, a stream with sources also gets this window.
-  if (name === 'duplicate_window' && config[name] === defaultDuplicateWindow(config)) return true
+  // Before 2.14, a stream with sources also gets this window. The Go client gives one to mirrors.
+  const usualWindow = defaultDuplicateWindow({max_age: config.max_age})
+  if (name === 'duplicate_window' && config[name] === usualWindow) return true
   const field = getAssetFields(asset)[name]
   return typeof field?.unset === 'function' && sameValue(config[name], unsetValue(field, config))
 }

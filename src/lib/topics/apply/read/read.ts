@@ -113,7 +113,7 @@ function checkMayBeEmpty(files: ParsedFile[], paths: string[], {mayBeEmpty}: Opt
   if (isMeantEmpty && mayBeEmpty) return
   throw new UsageError(
     `${paths.map(inputName).join(', ')}: no streams, consumers or buckets found`,
-    isMeantEmpty ? 'to delete all resources of a set, pass --set NAME --prune' : HINT,
+    isMeantEmpty ? 'to delete all resources of a set, run apply with --set NAME --prune' : HINT,
   )
 }
 
