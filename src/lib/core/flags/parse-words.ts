@@ -98,9 +98,9 @@ const EMPTY_PLACEMENT = 'an empty --tag or --cluster does not change the placeme
 const REMOVE_PLACEMENT =
   'to remove the placement, run `nats stream edit STREAM --config FILE` with {"placement": null} in the file. The stream of a bucket is KV_NAME or OBJ_NAME'
 
-/** Whether an edit has `--tag ''` or `--cluster ''`. `dropEmpty` leaves these only in `raw`. */
+/** Whether an edit or a copy has `--tag ''` or `--cluster ''`. `dropEmpty` leaves these only in `raw`. */
 const hasEmptyPlacement = ({id}: Declaration, {raw}: Interfaces.ParserOutput): boolean =>
-  /^(stream|kv|object):edit$/.test(id) &&
+  /^(stream|kv|object):(edit|copy)$/.test(id) &&
   raw.some((one) => one.type === 'flag' && /^(tags?|cluster)$/.test(one.flag) && one.input === '')
 
 /**

@@ -6,7 +6,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
 import {finishBeforeInterrupt} from '#core/os/signals.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {ApiError, ifFound} from '../api/api-error.ts'
+import {ApiError, ifFound, isNotFound} from '../api/api-error.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {sendStreamUpdate} from '../api/destructive/requests.ts'
 import {formatOrigin} from '../api/domains.ts'
@@ -54,6 +54,8 @@ export async function sendWithSourceStarts<Sent extends {info: StreamInfo}>(
     try {
       return {...sent, info: await removeStarts(api.unaborted, config.name, started, announcement)}
     } catch (error) {
+      // Another client has deleted the stream, so no start is left.
+      if (isNotFound(error)) throw error
       api.reporter.warn(
         `${title}: its new sources keep a temporary opt_start_seq: ${describeError(error).message}; to remove it, see "Add a source" in \`nats help cookbook\``,
       )

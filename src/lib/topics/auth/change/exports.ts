@@ -91,7 +91,7 @@ export const findShared = <K extends keyof Shared>(
   findOne<Shared[K]>(nats[kind] ?? [], wanted, {
     noun: kind.slice(0, -1),
     names: (item) => [localSubject(item), item.name],
-    label: (item) => `${item.name} (${localSubject(item)})`,
+    label: (item) => `${localSubject(item)} (${item.name})`,
   })
 
 /**
