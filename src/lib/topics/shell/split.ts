@@ -26,6 +26,8 @@ type Part = {
   words: string[]
   /** The position of the first pipe or redirection. */
   operatorAt?: number
+  /** Whether its words are followed by a comment that looks like one of them, such as `#ff0000`. */
+  endsWithHashWord?: boolean
   /** Why this cannot be the command line of a NATS command. */
   problem?: UsageError
 }
@@ -78,7 +80,8 @@ class Splitter {
   split(): Part[] {
     for (;;) {
       this.take(BLANKS)
-      this.take(COMMENT)
+      const isHashWord = /^#(\S|\s*$)/.test(this.take(COMMENT))
+      if (isHashWord && this.part.operatorAt === undefined) this.part.endsWithHashWord = true
 
       const begin = this.at
       const separator = this.take(SEPARATOR)
