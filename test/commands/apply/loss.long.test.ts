@@ -51,7 +51,7 @@ const UPDATES: [before: object, fields: string, loss: string | undefined, loss29
   [{}, 'max_bytes: 500', OLDER],
   [{}, 'max_msgs_per_subject: 2', 'deletes 6 messages'],
   [{}, 'max_msgs_per_subject: 5', undefined],
-  [{}, 'max_age: 2m', OLDER],
+  [{}, 'max_age: 2m', `${OLDER}, but not at once`],
   [{}, 'max_age: 1d', undefined],
   [{max_age: 3_600_000_000_000}, 'max_age: 1d', undefined],
   [{}, 'max_msgs: 4, max_msgs_per_subject: 2', OLDER],
@@ -210,7 +210,9 @@ describe('--recreate', () => {
     write('streams: [{name: S, storage: memory, consumers: [{name: C, ack_wait: 1m}, {name: D}]}]')
     expect(await run(line)).toMatchObject({
       code: 0,
-      stderr: expect.stringMatching(/^\S+ \[\S+] Recreated stream S\n$/),
+      stderr: expect.stringMatching(
+        /^(.* has settings that .*\n){2}\S+ \[\S+] Recreated stream S\n$/,
+      ),
     })
     expect(await run('diff -f a.yaml')).toMatchObject({code: 0, stdout: 'No changes\n'})
     expect((await json('consumer info S C')).config).toMatchObject({
@@ -338,9 +340,16 @@ test('neither prunes nor creates a stream again if a listing is incomplete', asy
   write('streams: [{name: S, consumers: [{name: C}]}, {name: OLD}]')
   expect((await run('apply -f a.yaml --yes --set team')).code).toBe(0)
   await relay(client, (subject, answer) => {
-    if (!/\.LIST/.test(subject)) return answer
     // Like a cluster in which a server is down.
-    return {...answer, missing: ['C'], ...('consumers' in answer && {consumers: []})}
+    if (subject.endsWith('.CONSUMER.INFO.S.C')) {
+      return {error: {code: 500, err_code: 10119, description: 'consumer is offline'}}
+    }
+    if (!/\.LIST/.test(subject)) return answer
+    if ('consumers' in answer) return {...answer, missing: ['C'], consumers: []}
+    const streams = (answer.streams as {config: Answer}[]).filter(
+      ({config}) => config.name !== 'OLD',
+    )
+    return {...answer, missing: ['OLD'], streams}
   })
   write('streams: [{name: S, storage: memory}]')
   expect(await run('apply -f a.yaml --yes --recreate --js-api-prefix RELAY')).toMatchObject({
@@ -353,7 +362,7 @@ test('neither prunes nor creates a stream again if a listing is incomplete', asy
     {
       code: 1,
       stderr: expect.stringContaining(
-        'cannot prune, because the list of streams is incomplete: C cannot be reached',
+        'cannot prune, because the list of streams is incomplete: OLD cannot be reached',
       ),
     },
   )

@@ -151,9 +151,14 @@ describe('each replica has all unread messages, or the command has warned', () =
     const streams = await createStreams(cluster, combine(moves))
     if (state === 'stopped') await stopAndAnnounce(cluster, cluster.servers.shift()!)
 
-    const outcomes = await moveAll(cluster, streams, () => cluster.nats(line))
+    // One endangered stream refuses the evacuation of all, until the advised flags name it.
+    const followAdvice = async () => {
+      const result = await cluster.nats(line)
+      const flags = result.code !== 0 && result.stderr.match(/--allow-delete \w+/g)
+      return flags ? cluster.nats(`${line} ${flags.join(' ')}`) : result
+    }
+    const outcomes = await moveAll(cluster, streams, followAdvice)
     expectConservation(outcomes)
-    // An operator cannot edit the streams of other accounts, so nothing is refused.
     expect(outcomes[0]!.result.code).toBe(0)
   })
 })

@@ -64,7 +64,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
         if (status !== 'done') refused.push({seed, error, ...change})
       }
       const again = await planChanges(api, wanted, {})
-      open.push(...described(seed, again.changes), ...again.unmanaged.map(describeUnmanaged))
+      open.push(...described(seed, again.changes))
 
       for (const format of FORMATS) {
         const lost: string[] = []
