@@ -73,7 +73,8 @@ test('tests and examples use only tools that macOS has too', () => {
 })
 
 test('files that use what only Linux has skip that elsewhere', () => {
-  const isGuarded = (text: string) => /\btestOnLinux\(|\bexistsSync\(/.test(text)
+  const isGuarded = (text: string) =>
+    /\b(testOnLinux|testWithLinuxDevice)\(|\bexistsSync\(/.test(text)
   const found = files.filter(({text}) => LINUX_ONLY.test(text) && !isGuarded(text))
   expect(found.map(({file}) => file)).toEqual([])
 })

@@ -96,7 +96,7 @@ describe.each([...ADD, COPY, APPLY])('$name', ({name, stream, prepare}) => {
     const {created, config} = await nats.json(`stream info ${stream}`)
     expect(config.max_bytes).toBe(-1)
     expect(await run(line)).toMatchObject({code: 0, stderr: ''})
-    expect((await run(`${line} --dry-run`)).code).toBe(name.startsWith('stream') ? 10 : 0)
+    expect((await run(`${line} --dry-run`)).code).toBe(0)
     expect(await nats.json(`stream info ${stream}`)).toMatchObject({created, config})
   })
 

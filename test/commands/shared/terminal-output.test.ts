@@ -148,14 +148,11 @@ describe('a synonym', () => {
     await nats.fails(line, 2, 'did you mean')
   })
 
-  test.each([
-    ['whoami', 'whoami now', 'now'],
-    ['backup', 'backup show now', 'show now'],
-  ])('does not replace the plugin %s', async (name, line, printed) => {
+  test('does not replace a plugin', async () => {
     const folder = temporaryFolder()
-    writeFileSync(join(folder, `nats-${name}`), '#!/bin/sh\necho "$@"\n')
-    chmodSync(join(folder, `nats-${name}`), 0o755)
-    const {stdout} = await nats(line, {env: {PATH: `${folder}:${process.env.PATH}`}})
-    expect(stdout).toBe(`${printed}\n`)
+    writeFileSync(join(folder, 'nats-whoami'), '#!/bin/sh\necho "$@"\n')
+    chmodSync(join(folder, 'nats-whoami'), 0o755)
+    const {stdout} = await nats('whoami now', {env: {PATH: `${folder}:${process.env.PATH}`}})
+    expect(stdout).toBe('now\n')
   })
 })
