@@ -132,7 +132,7 @@ test.each([
   await until(async () => (await nats(`kv info ${signal}`)).code === 0)
   running.kill(signal)
   release()
-  expect((await running.done).code).toBe(code)
+  expect(await running.done).toMatchObject({code, stdout: ''})
 
   const {sources} = (await nats.json(`stream info KV_${signal}`)).config
   expect(sources[0].opt_start_seq).toBe(start)

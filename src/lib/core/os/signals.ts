@@ -90,17 +90,24 @@ export class Interrupted extends CliError {
   }
 }
 
-/** Set during `finishBeforeInterrupt`. It never rejects. */
-let unfinishedWork: Promise<unknown> | undefined
+/** A signal that has to wait for the work sets `onEnd`. */
+type UnfinishedWork = {onEnd?: () => never}
+
+/** Set during `finishBeforeInterrupt`. */
+let unfinishedWork: UnfinishedWork | undefined
 
 /**
  * Waits for steps that must not end halfway. If a command does not handle signals, the first one
  * interrupts it only afterwards.
+ *
+ * @throws Interrupted after such a signal, so that the command does not begin its next step
  */
 export function finishBeforeInterrupt<T>(work: Promise<T>): Promise<T> {
-  unfinishedWork = work.catch(() => {})
+  const current: UnfinishedWork = {}
+  unfinishedWork = current
   return work.finally(() => {
     unfinishedWork = undefined
+    current.onEnd?.()
   })
 }
 
@@ -183,10 +190,13 @@ export class Interruption {
   }
 
   /** A second signal does not wait. */
-  private interruptAfter(work: Promise<unknown>, interrupted: Interrupted): void {
+  private interruptAfter(work: UnfinishedWork, interrupted: Interrupted): void {
     if (this.waitingSince === undefined) {
       this.waitingSince = performance.now()
-      void work.then(() => this.interrupt(interrupted))
+      work.onEnd = () => {
+        this.interrupt(interrupted)
+        throw interrupted
+      }
     } else if (performance.now() - this.waitingSince >= REPEATED_SIGNAL_MS) {
       this.interrupt(interrupted)
     }
