@@ -79,12 +79,15 @@ class PooledProcess {
     }
   }
 
+  /** An interrupted command can still write after the mark. A real process would have ended. */
   private take(stream: Stream, chunk: Buffer): void {
+    if (!this.open.has(stream)) return
+
     const data = Buffer.concat([this.held[stream], chunk])
-    const mark = data.length - MARK_SIZE
-    const hasEnded = mark >= 0 && data.toString('latin1', mark, mark + 37) === `\0${this.token}`
+    const mark = data.indexOf(`\0${this.token}`)
+    const hasEnded = mark >= 0 && mark + MARK_SIZE <= data.length
     const begun = data.lastIndexOf(0)
-    const beforePartialMark = begun >= Math.max(mark, 0) ? begun : data.length
+    const beforePartialMark = begun >= Math.max(data.length - MARK_SIZE, 0) ? begun : data.length
     const end = hasEnded ? mark : beforePartialMark
     this.held[stream] = hasEnded ? NOTHING : data.subarray(end)
     if (end > 0) this.listener?.take(stream, data.subarray(0, end))
