@@ -1,6 +1,6 @@
 import {beforeAll, describe, expect, test} from 'vitest'
 import {connectTo, until} from '#support/servers/client.ts'
-import {type System, startSystem, stopAndAnnounce} from '#support/servers/system.ts'
+import {findMetaLeader, type System, startSystem, stopAndAnnounce} from '#support/servers/system.ts'
 
 // The tests share a system, and damage it more and more from top to bottom.
 
@@ -12,12 +12,6 @@ async function answersTo(options: object): Promise<string[]> {
   const inbox = await listen('answers')
   nc.publish('$SYS.REQ.SERVER.PING.JSZ', JSON.stringify(options), {reply: 'answers'})
   return (await inbox.until(3)).map((answer) => answer.string())
-}
-
-/** The current meta leader. */
-async function metaLeader(): Promise<string> {
-  const leaders = (await answersTo({})).map((text) => JSON.parse(text).data.meta_cluster.leader)
-  return leaders[0]
 }
 
 beforeAll(async () => {
@@ -176,7 +170,7 @@ test('server config reload', async () => {
 
 describe('server cluster', () => {
   test('step-down elects another leader', async () => {
-    const old = await metaLeader()
+    const {name: old} = await findMetaLeader(system)
     const {stdout, stderr, code} = await system.nats('server cluster step-down')
     expect({stdout, code}).toEqual({stdout: '', code: 0})
     expect(stderr).toContain(` Requesting leader step down of "${old}" in a 3 peer RAFT group\n`)
@@ -214,10 +208,7 @@ describe('server cluster', () => {
     await system.nats.fails('server cluster peer-remove N --force', 3, 'its servers are ')
     await system.nats.fails('server cluster peer-remove N3', 2, 'WARNING: N3 is running')
     await stopAndAnnounce(system, system.servers[2]!)
-    // If N3 was the meta leader, the command fails until another one is elected.
-    await until(async () =>
-      (await system.nats('server cluster peer-remove N3')).stderr.includes('N3: it is down'),
-    )
+    await system.nats.fails('server cluster peer-remove N3', 2, 'N3: it is down')
 
     const {stdout, code} = await system.nats('server stream-check --stream EVENTS --csv')
     expect({stdout, code}).toMatchObject({stdout: expect.stringMatching(/,N3,+MISSING,/), code: 10})

@@ -155,21 +155,9 @@ test('finds rare problems in modified answers', async () => {
   ])
 })
 
-const NOT_A_MEMBER = 10044
-
 test('finds data of a removed member', async () => {
   await stopAndAnnounce(system, system.servers[2]!)
-  const {nc} = await connectTo(system.url)
-
-  // The request fails until JetStream has a leader again. A removal may succeed although its answer
-  // came too late.
-  await until(async () => {
-    const answer = await nc
-      .request('$JS.API.SERVER.REMOVE', '{"peer":"N3"}', {timeout: 500})
-      .catch(() => undefined)
-    const {success, error} = answer?.json<{success?: boolean; error?: {err_code: number}}>() ?? {}
-    return success || error?.err_code === NOT_A_MEMBER
-  })
+  expect(await system.nats('server cluster peer-remove N3 --force')).toMatchObject({code: 0})
   await system.servers[2]!.restart()
   await finds(system.nats, [['folders', 'warning', 'N3', 'it was removed from JetStream']])
 })

@@ -94,29 +94,36 @@ export async function startSystem(options: SystemOptions = {}): Promise<System> 
   return {servers, url, appUrl, nats: nats.on(() => url), app: nats.on(() => appUrl)}
 }
 
+/**
+ * Waits for a meta leader that handles requests. A new one ignores them for up to a second, while
+ * servers already report it. Until then, it does not respond with `leader_only`.
+ */
 export async function findMetaLeader({servers, url}: System): Promise<TestServer> {
   let leader: TestServer | undefined
-  await askUntil(url, '$SYS.REQ.SERVER.PING.JSZ', ({data}) => {
+  const accept = ({data}: {data?: {meta_cluster?: {leader?: string}}}) => {
     leader = servers.find(({name}) => name === data?.meta_cluster?.leader)
     return leader !== undefined
-  })
+  }
+  await askUntil(url, '$SYS.REQ.SERVER.PING.JSZ', accept, {leader_only: true})
   return leader!
 }
 
 /**
  * Stops a server, and repeats its shutdown event. A busy server can close the route before it has
- * read that event, and then treats the stopped server like one that was killed.
+ * read that event, and then treats the stopped server like one that was killed. This waits until
+ * the others have a meta leader, so they must have a quorum.
  */
-export async function stopAndAnnounce({url}: System, server: TestServer): Promise<void> {
+export async function stopAndAnnounce(system: System, server: TestServer): Promise<void> {
   const own = await connectTo(server.url, {user: 'sys', pass: 'p'})
   const id = own.nc.info!.server_id
   await own.nc.close()
   await server.stop()
 
-  const other = await connectTo(url)
+  const other = await connectTo(system.url)
   const data = JSON.stringify({name: server.name, id})
   await other.publish({subject: `$SYS.SERVER.${id}.SHUTDOWN`, data})
   await other.nc.close()
+  await findMetaLeader(system)
 }
 
 /** Whether the meta group has this many members within 10 seconds. */
@@ -152,6 +159,7 @@ async function askUntil(
   subject: string,
   // biome-ignore lint/suspicious/noExplicitAny: responses have many shapes
   accept: (response: any) => boolean,
+  options?: object,
 ): Promise<void> {
   const {nc} = await connectTo(url)
   const reply = createInbox()
@@ -163,7 +171,7 @@ async function askUntil(
   })
 
   await until(async () => {
-    nc.publish(subject, '', {reply})
+    nc.publish(subject, options ? JSON.stringify(options) : '', {reply})
     await nc.flush()
     return isDone
   })
