@@ -33,8 +33,8 @@ export default class AccountInfo extends NatsCommand {
     } else {
       const sections = accountSections(jetstream as JetStreamInfo, identity.max_payload)
       this.log(`${renderRecord('Account Information', [...head, ...sections])}\n`)
-      for (const {text: warning} of listNearLimits(jetstream as JetStreamInfo)) {
-        this.reporter.warnUnlessJson(warning)
+      for (const {text} of listNearLimits(jetstream as JetStreamInfo)) {
+        this.reporter.warnUnlessJson(text)
       }
     }
 

@@ -80,12 +80,8 @@ export default class ConsumerEdit extends NatsCommand {
     // `edited` has the changes of the file or the editor, if any. `info` is undefined if nothing
     // differs, and a dry run with differences throws.
     const info = await changeConfig(this.changes, api, asset, options, async (edited) => {
-      const config = buildConsumer(
-        this.reporter,
-        edited,
-        flags,
-        await readNow({api, stream}, flags),
-      )
+      const now = await readNow({api, stream}, flags)
+      const config = buildConsumer(this.reporter, edited, flags, now)
       checkConfig(config, CONSUMER_FIELDS, before)
       return editConsumer(
         this.changes,

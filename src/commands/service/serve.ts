@@ -63,7 +63,7 @@ Instances with the same name share the requests. Headers of the reply identify t
     const endpoints = [
       ...new Set(flags.endpoint.map((endpoint) => checkServiceName('--endpoint', endpoint))),
     ]
-    args.body = resolveFileBody(args.body, 'argument')
+    const body = resolveFileBody(args.body, 'argument')
 
     // The Go client accepts NAME=VALUE for this command only. It becomes NAME:VALUE here.
     const header = flags.header?.map((text) => text.replace(/^([^:=]+)=/, '$1:'))
@@ -71,7 +71,7 @@ Instances with the same name share the requests. Headers of the reply identify t
       {
         ...flags,
         header,
-        body: args.body,
+        body,
         encoder: await this.codecs.encoder(flags),
       },
       this.reporter,

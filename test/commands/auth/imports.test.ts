@@ -63,7 +63,8 @@ test('imports from two accounts can have the same name', async () => {
   const add = (source: string) =>
     `auth account imports add stock stock BUYER --source ${source} --local ${source}.stock`
   await run(
-    ...['SHOP', 'OTHER'].map((one) => `auth account exports add stock stock ${one}`),
+    'auth account exports add stock stock SHOP',
+    'auth account exports add stock stock OTHER',
     add('SHOP'),
     add('OTHER'),
   )

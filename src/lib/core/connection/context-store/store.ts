@@ -213,11 +213,8 @@ export function readSelectedContext(): SavedContext | undefined {
  */
 function readName(path: string): string | undefined {
   try {
-    return (
-      readWhole(path)
-        .toString()
-        .replace(/[\r\n]+$/, '') || undefined
-    )
+    const text = readWhole(path).toString()
+    return text.replace(/[\r\n]+$/, '') || undefined
   } catch (error) {
     if (isMissing(error) || !existsSync(path)) return undefined
     throw unreadable('the selected context', error)
