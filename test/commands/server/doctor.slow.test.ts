@@ -157,7 +157,9 @@ test('finds rare problems in modified answers', async () => {
 
 test('finds data of a removed member', async () => {
   await stopAndAnnounce(system, system.servers[2]!)
-  expect(await system.nats('server cluster peer-remove N3 --force')).toMatchObject({code: 0})
+  // N4 cannot reach the cluster for a while if its gateway connection was to N3.
+  const inCluster = system.nats.on(() => system.servers[1]!.url.replace('://', '://sys:p@'))
+  expect(await inCluster('server cluster peer-remove N3 --force')).toMatchObject({code: 0})
   await system.servers[2]!.restart()
   await finds(system.nats, [['folders', 'warning', 'N3', 'it was removed from JetStream']])
 })
