@@ -1,7 +1,8 @@
-import {mkdirSync, writeFileSync} from 'node:fs'
-import {delimiter, dirname, join} from 'node:path'
+import {mkdirSync, symlinkSync, writeFileSync} from 'node:fs'
+import {delimiter, join} from 'node:path'
 import {expect, test} from 'vitest'
 import {place} from '#support/fixtures/auth-store.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
 import {nats, type Options} from '#support/run/cli.ts'
 import {freePorts} from '#support/servers/server.ts'
 import {installedServer, type ServerVersion} from '#support/servers/versions.ts'
@@ -10,7 +11,10 @@ import {installedServer, type ServerVersion} from '#support/servers/versions.ts'
 async function init(name: string, version: ServerVersion = 'newest') {
   const {home} = place()
   const binary = installedServer(version)
-  const env = {PATH: `${dirname(binary)}${delimiter}${process.env.PATH}`, NATS_SERVER_BIN: binary}
+  // The file can have another name, such as nats-server-2.9.
+  const programs = temporaryFolder()
+  symlinkSync(binary, join(programs, 'nats-server'))
+  const env = {PATH: `${programs}${delimiter}${process.env.PATH}`, NATS_SERVER_BIN: binary}
   const options = {home, cwd: home, env}
   const [port] = await freePorts(1)
 
