@@ -1,9 +1,7 @@
 // A push sends the JWT of an account from the store to the servers. It first looks up
-// `serverVersion`, the JWT that it will replace, to warn about what is lost. Each server answers
-// with an `Update`. Servers from 2.15.4 on refuse a JWT that is older than their version, or than
-// the deletion of the account. The account can then be reissued: signed with a later time.
+// `serverVersion`, the JWT that it will replace, to warn and ask about what is lost.
 
-import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {setKey} from '#core/base/objects.ts'
 import {confirmationFlags, examples, Flags} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
@@ -18,45 +16,32 @@ import {
   isNewer,
   listDistrusting,
   listUnreviewedKeys,
-  markUntrustedSigner,
   mayUndoChanges,
-  type TrustedKeys,
 } from '#topics/auth/resolver/push-review.ts'
-import {
-  explainLateDeletion,
-  explainSigningError,
-  needsReissue,
-  reissue,
-  suggestReissue,
-} from '#topics/auth/resolver/reissue.ts'
 import {
   type Audience,
   listAccountsOnlyOnServers,
   lookUp,
-  push,
   type ResolvedAccount,
-  type Update,
   type VersionOnServers,
 } from '#topics/auth/resolver/resolver.ts'
 import {
   checkRevocationsArrived,
   refuseDroppedRevocations,
 } from '#topics/auth/resolver/revocations.ts'
+import {
+  checkAccepted,
+  NO_STORING_RESOLVER,
+  type Pushed,
+  pushAndReport,
+  type Target,
+} from '#topics/auth/resolver/send-account.ts'
 import {shownTime} from '#topics/auth/show/render.ts'
 import {accountArg, chooseAccount, chooseOperator, operatorFlag} from '#topics/auth/store/select.ts'
 import {type Account, listAccounts} from '#topics/auth/store/store.ts'
 import {refuseCopies} from '#topics/auth/store/two-stores.ts'
 
-// `kept` is false if no server stores accounts, so that the push is lost at a restart.
-type Pushed = {name: string; public_key: string; kept: boolean; servers: Update[]}
-
-/** The servers to push to. `trusted` is undefined if the user may not ask which keys they trust. */
-type Target = Audience & {trusted?: TrustedKeys}
-
 type PushFlags = {all?: boolean; show?: boolean; force?: boolean; 'dry-run'?: boolean}
-
-/** Instead of a version, `lookUp` returns this if no server has a resolver that stores accounts. */
-const NO_STORING_RESOLVER = 'memory'
 
 const isOnServers = (version: VersionOnServers): version is ResolvedAccount =>
   version !== undefined && version !== NO_STORING_RESOLVER
@@ -87,8 +72,14 @@ export default class AuthAccountPush extends ResolverCommand {
 
     this.changes.continueIfStdoutCloses()
     const audience = await this.findAudience(operator)
-    const target = {...audience, trusted: await findTrustedKeys(await this.servers())}
-    if (!target.trusted) this.inform('not checked: whether the servers trust the signing key')
+    const trusted = await findTrustedKeys(await this.servers())
+    const target = {
+      ...audience,
+      trusted,
+      reporter: this.reporter,
+      log: (text: string) => this.log(text),
+    }
+    if (!trusted) this.inform('not checked: whether the servers trust the signing key')
 
     if (flags.all || flags['dry-run']) return this.pushDiffering(target, accounts, flags)
     return this.pushSingle(target, accounts[0]!, flags)
@@ -118,7 +109,7 @@ export default class AuthAccountPush extends ResolverCommand {
       await this.changes.confirm(`Really push account ${account.name}?`, flags)
     }
 
-    const result = await this.pushAndReport(target, account, serverVersion, flags)
+    const result = await pushAndReport(target, account, serverVersion, flags)
     checkAccepted([result], result)
     await checkRevocationsArrived(target, account, result)
     return result
@@ -189,7 +180,7 @@ export default class AuthAccountPush extends ResolverCommand {
     else await this.changes.confirm(`Push ${effect}?`, flags)
 
     for (const {account, serverVersion} of differing) {
-      result.accounts.push(await this.pushAndReport(target, account, serverVersion, flags))
+      result.accounts.push(await pushAndReport(target, account, serverVersion, flags))
     }
     checkAccepted(result.accounts, result)
     for (const {account} of differing) await checkRevocationsArrived(target, account, result)
@@ -232,87 +223,4 @@ export default class AuthAccountPush extends ResolverCommand {
     }
     return others
   }
-
-  /** Prints the answer of each server. A refusal is returned, and not thrown. */
-  private async pushAndReport(
-    target: Target,
-    account: Account,
-    serverVersion: VersionOnServers,
-    flags: PushFlags,
-  ): Promise<Pushed> {
-    const firstUpdates = await this.send(target, account, flags)
-    const updates = await this.reissueIfRefused(target, account, serverVersion, firstUpdates, flags)
-
-    const failed = updates.filter(({ok}) => !ok)
-    for (const {server, ok, message} of updates) {
-      this.log(ok ? `✓ Update completed on ${server}` : `X Update failed on ${server}: ${message}`)
-    }
-
-    this.log(
-      `\nSuccess ${updates.length - failed.length} Failed ${failed.length} Expected ${target.names.length}`,
-    )
-
-    const kept = serverVersion !== NO_STORING_RESOLVER
-    if (!kept) {
-      this.inform(
-        'no server has a resolver that stores accounts: after a restart, only the accounts in resolver_preload remain',
-      )
-    }
-
-    return {name: account.name, public_key: account.claims.sub, kept, servers: updates}
-  }
-
-  /**
-   * If servers have refused the JWT as too old, and the user has agreed to replace a newer version,
-   * reissues the account and sends it again. With --all, it does not bring back a deleted account.
-   *
-   * @param updates the answers to the first attempt
-   * @returns the answers to the last attempt
-   */
-  private async reissueIfRefused(
-    target: Target,
-    account: Account,
-    serverVersion: VersionOnServers,
-    updates: Update[],
-    flags: PushFlags,
-  ): Promise<Update[]> {
-    // With --all or a newer version, the user has answered a question by now.
-    const isConfirmed = flags.force || flags.all || isNewer(serverVersion, account)
-    const mayRestoreDeleted = !flags.all
-    if (!isConfirmed || !needsReissue(updates, mayRestoreDeleted)) return updates
-
-    let reissued: Account
-    try {
-      reissued = await reissue(target, account, updates, serverVersion)
-    } catch (error) {
-      return explainSigningError(updates, error)
-    }
-    this.inform(`signed account ${account.name} again, because the servers refuse an older JWT`)
-    return explainLateDeletion(await this.send(target, reissued, flags))
-  }
-
-  /** A server that does not trust the signing key counts as failed, even if it reports success. */
-  private async send(target: Target, account: Account, flags: PushFlags): Promise<Update[]> {
-    const {name, jwt, claims} = account
-    if (flags.show) this.log(`Account JWT for ${name}\n\n${jwt}\n`)
-    this.log(`Updating account ${name} (${claims.sub}) on ${target.names.length} server(s)\n`)
-    const responses = await push(target, jwt, claims.sub)
-    return responses.map((update) => markUntrustedSigner(update, account, target.trusted))
-  }
-}
-
-/** @throws CliError with `result` if updates have failed: exit code 9 for some, and 1 for all */
-function checkAccepted(pushed: Pushed[], result: object): void {
-  const updates = pushed.flatMap(({servers}) => servers)
-  const failed = updates.filter(({ok}) => !ok)
-  if (failed.length === 0) return
-
-  const exitCode = failed.length < updates.length ? ExitCode.Partial : ExitCode.Failed
-  const where = [...new Set(failed.map(({server}) => server))].join(', ')
-  const what = pushed.length > 1 ? 'some accounts were' : 'the account was'
-  throw new CliError(`${what} not updated on ${where}`, {
-    exitCode,
-    result,
-    hint: suggestReissue(failed),
-  })
 }
