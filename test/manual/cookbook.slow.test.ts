@@ -77,7 +77,7 @@ test('the commands of docs/guides/backups.md copy and recover messages', async (
     // The hashes of the example belong to another secret.
     .filter((line) => !line.includes('backup lookup'))
     .flatMap((line) => {
-      // A reader is asked.
+      // The test cannot answer the confirmation prompt.
       if (line === 'nats stream rm ORDERS') return [remove]
       if (line.includes('restore account')) {
         return ['nats backup account backups/2026-12-01 --force', remove, line]

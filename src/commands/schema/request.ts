@@ -38,13 +38,13 @@ export default class SchemaRequest extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(SchemaRequest)
     const subject = checkSubject(args.subject)
-    const given = resolveFileBody(args.body, 'dash')
+    const bodyArgument = resolveFileBody(args.body, 'dash')
     const {timeout} = await this.settings()
     const nc = await this.connect()
     const body =
       args.body === '-'
         ? await readBody(openStdin(this.interrupt), getServerInfo(nc).max_payload)
-        : given
+        : bodyArgument
 
     let response: unknown
     const options = {replies: 1, untilEmpty: false, timeout: timeout.value}

@@ -96,7 +96,7 @@ export async function startSystem(options: SystemOptions = {}): Promise<System> 
 
 /**
  * Waits for a meta leader that handles requests. A new one ignores them for up to a second, while
- * servers already report it. Until then, it does not respond with `leader_only`.
+ * servers already report it. Until then, it also ignores a JSZ request with `leader_only`.
  */
 export async function findMetaLeader({servers, url}: System): Promise<TestServer> {
   let leader: TestServer | undefined
@@ -159,7 +159,7 @@ async function askUntil(
   subject: string,
   // biome-ignore lint/suspicious/noExplicitAny: responses have many shapes
   accept: (response: any) => boolean,
-  options?: object,
+  body?: object,
 ): Promise<void> {
   const {nc} = await connectTo(url)
   const reply = createInbox()
@@ -171,7 +171,7 @@ async function askUntil(
   })
 
   await until(async () => {
-    nc.publish(subject, options ? JSON.stringify(options) : '', {reply})
+    nc.publish(subject, body ? JSON.stringify(body) : '', {reply})
     await nc.flush()
     return isDone
   })

@@ -90,8 +90,10 @@ export class Interrupted extends CliError {
   }
 }
 
-/** A signal that has to wait for the work sets `onEnd`. */
-type UnfinishedWork = {onEnd?: () => never}
+type UnfinishedWork = {
+  /** Interrupts the command. It is undefined until a signal arrives. */
+  onEnd?: () => never
+}
 
 /** Set during `finishBeforeInterrupt`. */
 let unfinishedWork: UnfinishedWork | undefined
