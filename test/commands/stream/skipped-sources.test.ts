@@ -139,6 +139,24 @@ test.each([
   expect(await nats(line)).toMatchObject({code: 0})
 })
 
+test('kv edit removes the start that a killed command left on the sources it names', async () => {
+  const sources = [
+    ['A', 1],
+    ['B', 1],
+    ['C', 2],
+  ].map(([name, start]) => ({name, opt_start_seq: start}))
+  const stdin = JSON.stringify({buckets: [{name: 'LEFT', sources}]})
+  expect(await nats('apply -f - --yes', {stdin})).toMatchObject({code: 0})
+
+  await nats.fails('kv edit LEFT --source A --source C', 0, 'Differences')
+  const {config} = await nats.json('stream info KV_LEFT')
+  expect(config.sources.map((one: {opt_start_seq?: number}) => one.opt_start_seq)).toEqual([
+    undefined,
+    1,
+    2,
+  ])
+})
+
 test('a bucket refuses a mirror as its source', async () => {
   await nats('kv add NEAR --mirror A')
   await nats.fails('kv add FAR --source NEAR', 2, 'use its origin as the source: A')

@@ -1,5 +1,6 @@
 // A bucket is a stream with one subject for each key. This file declares the flags of `kv add` and
 // `kv edit`, turns their values into the configuration of that stream, and shows it to the user.
+
 import {UsageError} from '#core/base/errors.ts'
 import {parseCount} from '#core/base/units.ts'
 import {
@@ -24,6 +25,7 @@ import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'
 import {bucketFlags, newBucketFlags} from '#core/jetstream/bucket/flags.ts'
 import {checkBucket, KV, toBucketName, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '#core/jetstream/bucket/render.ts'
+import {withoutLeftoverStart} from '#core/jetstream/change/leftover-start.ts'
 import {moveSection} from '#core/jetstream/cluster/move-section.ts'
 import {formatLimit, ifPositive, metadataRows, placementRows} from '#core/jetstream/config/rows.ts'
 import {defaultDuplicateWindow, defaultStreamConfig} from '#core/jetstream/config/stream-fields.ts'
@@ -156,11 +158,13 @@ function addSources(
   const all = [...(sources ?? [])]
   for (const source of names.map(parseBucketName)) {
     const stream = toStreamName(KV, source)
-    if (all.some(({name, external}) => name === stream && !external)) continue
-    all.push({
-      name: stream,
-      subject_transforms: [{src: toKeysSubject(source), dest: toKeysSubject(bucket)}],
-    })
+    const known = all.findIndex(({name, external}) => name === stream && !external)
+    if (known >= 0) {
+      all[known] = withoutLeftoverStart(all[known]!)
+    } else {
+      const transform = {src: toKeysSubject(source), dest: toKeysSubject(bucket)}
+      all.push({name: stream, subject_transforms: [transform]})
+    }
   }
 
   return all

@@ -24,6 +24,7 @@ import {withoutServerMetadata} from '../config/metadata.ts'
 import {formatSettingChange} from '../config/replaced.ts'
 import {deriveStream} from '../config/stream-fields.ts'
 import {keepSizeAndReplicas} from './complete.ts'
+import {withoutLeftoverStart} from './leftover-start.ts'
 import {toRefusal} from './refusal.ts'
 import {getFields, type WantedConsumer, type WantedStream} from './wanted.ts'
 
@@ -35,12 +36,9 @@ function isHarmlessInBucket({field, old, new: wantedValue}: Difference): boolean
   return ['deny_delete', 'allow_direct', 'duplicate_window'].includes(field)
 }
 
-/** A command that was killed can leave this start behind (source-starts.ts). */
 const withoutStartAtOne = (config: StreamConfig): StreamConfig => ({
   ...config,
-  sources: config.sources?.map((source) =>
-    source.opt_start_seq === 1 ? {...source, opt_start_seq: undefined} : source,
-  ),
+  sources: config.sources?.map(withoutLeftoverStart),
 })
 
 /**
