@@ -74,7 +74,7 @@ test('an existing stream is only warned if a start could copy messages twice', a
     'stream add SWAP --source EU --first-sequence 5 --defaults',
     'stream add QUEUE --source EU --first-sequence 5 --retention work --defaults',
   ])
-  await expect.poll(() => count('QUEUE')).toBe(10)
+  for (const name of ['SWAP', 'QUEUE']) await expect.poll(() => count(name)).toBe(10)
   expect(await findSkipped('stream edit SWAP --source US')).toBe('US')
   expect(await findSkipped('stream edit QUEUE --source EU --source US')).toBe('US')
   expect(await findSkipped('stream edit SWAP --source EU --source US')).toBeUndefined()
