@@ -157,6 +157,25 @@ test('kv edit removes the start that a killed command left on the sources it nam
   ])
 })
 
+test.each([
+  ['KV', 'kv edit KV --source A'],
+  ['FILE', 'apply -f - --yes', 'buckets: [{name: FILE, sources: [A]}]'],
+  [
+    'JSON',
+    `stream edit KV_JSON --force ${source({name: 'KV_A', subject_transforms: [{src: '$KV.A.>', dest: '$KV.JSON.>'}]})}`,
+  ],
+])('%s keeps a leftover start until its source copies', async (name, line, stdin?) => {
+  await nats.each([`kv add ${name}`, `kv put ${name} own 1`, `kv put ${name} own 2`])
+  const killed = JSON.stringify({buckets: [{name, sources: [{name: 'A', opt_start_seq: 1}]}]})
+  expect(await nats('apply -f - --yes', {stdin: killed})).toMatchObject({code: 0})
+
+  const {code, stderr} = await nats(line, {stdin})
+  expect(code, stderr).toBe(0)
+  expect(stderr).not.toContain('may skip')
+  const {config, state} = await nats.json(`stream info KV_${name}`)
+  expect([config.sources[0].opt_start_seq, state.messages]).toEqual([undefined, 2])
+})
+
 test('a bucket refuses a mirror as its source', async () => {
   await nats('kv add NEAR --mirror A')
   await nats.fails('kv add FAR --source NEAR', 2, 'use its origin as the source: A')

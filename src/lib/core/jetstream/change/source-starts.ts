@@ -42,14 +42,21 @@ export async function sendWithSourceStarts<Sent extends {info: StreamInfo}>(
   send: (wanted: WantedStream) => Promise<Sent>,
 ): Promise<Sent> {
   const {config} = wanted
+  const waitAndWarn = async (through: JetStreamApi, sources: StreamSource[]) => {
+    const inactive = await waitUntilCopying(through, config.name, sources)
+    if (inactive.length > 0) api.reporter.warn(describeSkipped(formatTitle(wanted), inactive))
+  }
+
+  // A start that a killed command has left must also stay until its source copies.
+  const losingStart = listSourcesLosingStart(before, config)
+  if (losingStart.length > 0) await waitAndWarn(api, losingStart)
+
   const started = await chooseSources(api, wanted, before, announcement)
   if (started.length === 0) return send(wanted)
 
   const sendAndRemoveStarts = async () => {
     const sent = await send({...wanted, config: setStart(config, started, 1)})
-    const title = formatTitle(wanted)
-    const inactive = await waitUntilCopying(api.unaborted, config.name, started)
-    if (inactive.length > 0) api.reporter.warn(describeSkipped(title, inactive))
+    await waitAndWarn(api.unaborted, started)
 
     try {
       return {...sent, info: await removeStarts(api.unaborted, config.name, started, announcement)}
@@ -57,12 +64,20 @@ export async function sendWithSourceStarts<Sent extends {info: StreamInfo}>(
       // Another client has deleted the stream, so no start is left.
       if (isNotFound(error)) throw error
       api.reporter.warn(
-        `${title}: its new sources keep a temporary opt_start_seq: ${describeError(error).message}; to remove it, see "Add a source" in \`nats help cookbook\``,
+        `${formatTitle(wanted)}: its new sources keep a temporary opt_start_seq: ${describeError(error).message}; to remove it, see "Add a source" in \`nats help cookbook\``,
       )
       return sent
     }
   }
   return finishBeforeInterrupt(sendAndRemoveStarts())
+}
+
+/** The sources that have the start 1 in `before`, and no start in `config`. */
+function listSourcesLosingStart(before: StreamConfig | undefined, config: StreamConfig) {
+  const withoutStart = (config.sources ?? []).filter((one) => !one.opt_start_seq).map(toSourceKey)
+  return (before?.sources ?? []).filter(
+    (source) => source.opt_start_seq === 1 && withoutStart.includes(toSourceKey(source)),
+  )
 }
 
 /** The sources that need a start, if this user can also remove it. */
