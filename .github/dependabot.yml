@@ -11,11 +11,9 @@ updates:
       development:
         dependency-type: development
         update-types: [minor, patch]
-    # Newer versions need Node 22: see docs/contributing/dependencies.md.
+    # It must be the version that cli-table3 uses: see docs/contributing/dependencies.md.
     ignore:
-      - dependency-name: "@nats-io/*"
-        update-types: ["version-update:semver-major", "version-update:semver-minor"]
-      - dependency-name: "*"
+      - dependency-name: string-width
         update-types: ["version-update:semver-major"]
 
   - package-ecosystem: github-actions

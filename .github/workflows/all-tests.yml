@@ -18,5 +18,5 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: "20.19.0"
+          node-version: 26.15.1
       - run: .ci/release

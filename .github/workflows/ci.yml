@@ -8,6 +8,9 @@ on:
 permissions:
   contents: read
 
+env:
+  NODE_VERSION: 26.15.1
+
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
@@ -22,18 +25,15 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { os: ubuntu-24.04, node: "20.19.0", run: .ci/run }
-          - { os: ubuntu-24.04, node: "22.24.0", run: npm ci && npm test }
-          - { os: ubuntu-24.04, node: "24.24.0", run: npm ci && npm test }
-          - { os: macos-15, node: "24.24.0", run: npm ci && npm test }
+          - { os: ubuntu-24.04, run: .ci/run }
+          - { os: macos-15, run: npm ci && npm test }
           # vitest.config.ts selects the tests for Windows.
-          - { os: windows-2025, node: "20.19.0", run: npm ci && npm test }
-          - { os: windows-2025, node: "24.24.0", run: npm ci && npm test }
+          - { os: windows-2025, run: npm ci && npm test }
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: ${{ env.NODE_VERSION }}
       # The nats-servers that the tests run, and Bun.
       - uses: actions/cache@v5
         with:
@@ -50,7 +50,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: "24.24.0"
+          node-version: ${{ env.NODE_VERSION }}
       - run: npm ci && npm run install:executable -- --dir "$RUNNER_TEMP/bin"
       - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm run test:all -- .md
 
@@ -66,7 +66,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: "24.24.0"
+          node-version: ${{ env.NODE_VERSION }}
       - run: npm ci
       - run: |
           NATS_SERVER_BIN=$(node bin/nats.js server install --version ${{ matrix.server }} --json | jq -er .path)
@@ -83,7 +83,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: "24.24.0"
+          node-version: ${{ env.NODE_VERSION }}
       - run: npm ci
       - run: |
           NATS_SERVER_BIN=$(node bin/nats.js server install --json | jq -er .path)
@@ -99,5 +99,5 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: "24.24.0"
+          node-version: ${{ env.NODE_VERSION }}
       - run: npm audit --omit=dev

@@ -10,7 +10,7 @@ permissions:
   contents: read
 
 env:
-  NODE_VERSION: 24.24.0
+  NODE_VERSION: 26.15.1
 
 jobs:
   check:

@@ -28,7 +28,7 @@ const {socket, flush} = await open(url, {message() {}})
 await flush()
 const start = now()
 let at = 0
-for (let left = messages; left > 0; ) {
+for (let left = messages; left > 0;) {
   const some = Math.min(left, perBlock, perCycle - at)
   left -= some
   const room = socket.write(all.subarray(at * length, (at + some) * length))

@@ -109,7 +109,7 @@ async function toCommonJs(text) {
   const options = {
     format: 'cjs',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     supported: {'dynamic-import': false},
   }
   const {code} = await transform(text, {...options, ...(sourceMaps || {minifyWhitespace: true})})

@@ -2,7 +2,7 @@ import {createHash} from 'node:crypto'
 import {existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync} from 'node:fs'
 import {homedir} from 'node:os'
 import {join} from 'node:path'
-import {extract} from 'tar'
+import {extractSync} from 'tar'
 import {pack} from '../lib/npm.mjs'
 import {IS_MUSL, SYSTEM, TARGET} from '../lib/system.mjs'
 
@@ -48,7 +48,7 @@ export function fetchBun() {
       )
     }
 
-    extract({file, cwd: folder, sync: true, preserveOwner: false})
+    extractSync({file, cwd: folder, preserveOwner: false})
     renameSync(join(folder, 'package', 'bin', BINARY), binary)
   } finally {
     rmSync(folder, {recursive: true, force: true})

@@ -7,7 +7,7 @@ export const sourceMaps = process.env.SOURCE_MAPS && {sourcemap: 'inline', sourc
 export const bundling = {
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   legalComments: 'none',
   logLevel: 'warning',
   write: false,

@@ -1,4 +1,4 @@
-import {sync} from 'cross-spawn'
+import {spawnSync} from 'cross-spawn'
 
 /**
  * Runs npm, which is a batch file on Windows.
@@ -9,7 +9,7 @@ import {sync} from 'cross-spawn'
  * @throws if it fails
  */
 export function npm(args, cwd) {
-  const {status, stdout, stderr, error} = sync('npm', args, {cwd, encoding: 'utf8'})
+  const {status, stdout, stderr, error} = spawnSync('npm', args, {cwd, encoding: 'utf8'})
   if (status === 0) return stdout.trim()
   throw error ?? new Error(`npm ${args.join(' ')}: ${stderr}`)
 }

@@ -4,7 +4,7 @@ import {execFileSync} from 'node:child_process'
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {basename, join} from 'node:path'
-import {extract} from 'tar'
+import {extractSync} from 'tar'
 import {runScript} from '../lib/run-script.mjs'
 import {PROGRAM, SYSTEM, TARGET} from '../lib/system.mjs'
 import {nameArchive} from './files.mjs'
@@ -16,7 +16,7 @@ await runScript(() => {
   const folder = mkdtempSync(join(tmpdir(), 'nats-smoke-'))
 
   try {
-    extract({file, cwd: folder, sync: true})
+    extractSync({file, cwd: folder})
     const program = join(folder, basename(file, '.tar.gz'), PROGRAM)
     // macOS kills a program whose signature is not valid.
     if (SYSTEM === 'darwin') execFileSync('codesign', ['--verify', '--strict', program])

@@ -75,7 +75,7 @@ export default class ShellCommand extends NatsCommand {
   /** Runs commands from the terminal until Ctrl+D or `exit`. */
   private async prompt(shell: Shell): Promise<void> {
     writeStderr(GREETING)
-    for (let isOpen = true; isOpen; ) {
+    for (let isOpen = true; isOpen;) {
       const {context, place} = shell
       const editor = createLineEditor(shell)
       this.editor = editor

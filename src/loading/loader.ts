@@ -1,6 +1,6 @@
 // Loads the files of a build with V8's code cache. The first run of a command joins the files that
 // it has loaded into one script, which V8 reads faster than many. The second run adds V8's code for
-// the functions that it has called; module.enableCompileCache of Node 22 would leave those out.
+// the functions that it has called; module.enableCompileCache of Node would leave those out.
 // NODE_DISABLE_COMPILE_CACHE works as in Node.
 import {readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'

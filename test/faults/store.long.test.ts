@@ -122,7 +122,7 @@ async function readStored({stream, client}: Trial): Promise<string | undefined> 
 
   const next_by_subj = `${stream.prefix}.C.${JSON.parse(meta.text).nuid}`
   let content = ''
-  for (let chunk = await get({seq: 1, next_by_subj}); chunk; ) {
+  for (let chunk = await get({seq: 1, next_by_subj}); chunk;) {
     content += chunk.text
     chunk = await get({seq: chunk.seq + 1, next_by_subj})
   }

@@ -74,7 +74,7 @@ describe('on the newest Node', () => {
   })
 })
 
-/** A copy of the project with the newest nats.js, which needs a newer Node than we support. */
+/** A copy of the project with the newest nats.js. */
 function withNewestNatsJs(): string {
   const folder = copyProject({isWhole: true})
   const newest = join(folder, 'newest')

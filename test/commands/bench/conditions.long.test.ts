@@ -172,7 +172,7 @@ describe('--random-payload', () => {
   async function record() {
     const chunks: Buffer[] = []
     const {url} = await startProxy(server, (client, upstream) => {
-      client.on('data', (data) => chunks.push(data))
+      client.on('data', (data: Buffer) => chunks.push(data))
       client.pipe(upstream).pipe(client)
     })
     const params = {[constants.BROTLI_PARAM_QUALITY]: 4, [constants.BROTLI_PARAM_LGWIN]: 24}

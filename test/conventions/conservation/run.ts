@@ -229,7 +229,7 @@ class Lab {
   private async runLine(one: Case, {account, leader}: World): Promise<Run> {
     const sent: Buffer[] = []
     const proxy = await startProxy(this.server, (client, upstream) => {
-      client.on('data', (chunk) => sent.push(chunk))
+      client.on('data', (chunk: Buffer) => sent.push(chunk))
       client.setNoDelay().pipe(upstream.setNoDelay()).pipe(client)
     })
     const url = login(proxy.url, SYSTEM.test(`${one.line.text} `) ? 'SYS' : account)

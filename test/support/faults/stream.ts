@@ -67,7 +67,7 @@ export class TestStream {
     const {client, name} = this
     const {state} = await client.api(`STREAM.INFO.${name}`)
     const bodies: string[] = []
-    for (let seq = 1; bodies.length < state.messages; ) {
+    for (let seq = 1; bodies.length < state.messages;) {
       const {message} = await client.api(`STREAM.MSG.GET.${name}`, {seq, next_by_subj: '>'})
       bodies.push(atob(message.data ?? ''))
       seq = message.seq + 1

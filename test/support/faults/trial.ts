@@ -146,7 +146,7 @@ export class Trial {
       isDone = true
     })
 
-    for (let dueAt = realNow(); ; ) {
+    for (let dueAt = realNow(); ;) {
       await Promise.race([done, this.proxy.settle()])
       if (isDone) return
       if (this.stream.isChanging) {

@@ -6,7 +6,7 @@ export function splitOperations(
   handle: (line: string, bytes: Buffer) => void,
 ): void {
   let rest = Buffer.alloc(0)
-  socket.on('data', (data) => {
+  socket.on('data', (data: Buffer) => {
     rest = Buffer.concat([rest, data])
     for (let end = rest.indexOf('\r\n'); end >= 0; end = rest.indexOf('\r\n')) {
       const line = rest.toString('latin1', 0, end).trim()

@@ -185,7 +185,7 @@ export class Client {
    * responds to requests for messages with "stream not found".
    */
   private async isKnownToMetaLeader(name: string): Promise<boolean> {
-    for (let offset = 0; ; ) {
+    for (let offset = 0; ;) {
       const {streams, total, limit} = await this.api('STREAM.NAMES', {offset})
       if (streams?.includes(name)) return true
       offset += limit

@@ -3,7 +3,7 @@ export async function until(
   check: () => boolean | Promise<boolean>,
   limit = 100_000,
 ): Promise<void> {
-  for (const end = Date.now() + limit; ; ) {
+  for (const end = Date.now() + limit; ;) {
     const asked = performance.now()
     if (await check()) return
     if (Date.now() > end) throw new Error(`it did not happen within ${limit}ms`)

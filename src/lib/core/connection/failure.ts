@@ -217,7 +217,7 @@ function explainClose(attempt: FailedAttempt): Explanation {
     return [`${closed} during the TLS handshake`, `${CHECK_SERVER_AND_PROXY}; ${MAY_BE_FULL}`]
   }
   if (stage === 'websocket') {
-    // Newer versions of Node report a response that is not HTTP in this way, too.
+    // Node reports a response that is not HTTP in this way, too.
     const hint = `use nats:// unless this is a websocket port; ${CHECK_SERVER_AND_PROXY}`
     return [`${closed} during the websocket handshake`, hint]
   }

@@ -91,7 +91,7 @@ export async function runProgram(
   input: Uint8Array,
   options: {env?: Variables; signal?: AbortSignal; keepsStderr?: boolean} = {},
 ): Promise<ProgramResult> {
-  const {default: spawn} = await import('cross-spawn')
+  const {spawn} = await import('cross-spawn')
   return new Promise((resolve) => {
     const stdoutChunks: Buffer[] = []
     const stderrChunks: Buffer[] = []

@@ -61,7 +61,7 @@ export async function* readLines(input: Input, limit: number): AsyncGenerator<Bu
 
   for await (const chunk of input) {
     const lines: Buffer[] = []
-    for (let from = 0; from < chunk.length; ) {
+    for (let from = 0; from < chunk.length;) {
       const newline = chunk.indexOf(NEWLINE, from)
       const end = newline < 0 ? chunk.length : newline
       begun.push(chunk.subarray(from, end))

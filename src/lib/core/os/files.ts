@@ -40,7 +40,7 @@ export function statIfExists(path: string): Stats | undefined {
   try {
     return statSync(path, {throwIfNoEntry: false})
   } catch (error) {
-    // For a path below a file, Node 20 throws, and newer versions do not.
+    // For a path below a file, Bun throws, and Node does not.
     if ((error as NodeJS.ErrnoException).code === 'ENOTDIR') return undefined
     throw error
   }
@@ -239,7 +239,7 @@ function readToEnd(fd: number, maxSize: number, name: string): Buffer {
   const {size: knownSize} = fstatSync(fd)
   const chunks: Buffer[] = []
   const reusedBuffer = Buffer.allocUnsafe(64 * 1024)
-  for (let bytesRead = 0; ; ) {
+  for (let bytesRead = 0; ;) {
     if (Math.max(knownSize, bytesRead) > maxSize) throw tooLarge(name, maxSize)
     // The bytes up to the known size get a buffer of their own, which is kept as it is.
     const buffer = knownSize > bytesRead ? Buffer.allocUnsafe(knownSize - bytesRead) : reusedBuffer

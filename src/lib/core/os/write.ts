@@ -48,7 +48,7 @@ export function writeToDescriptor(fd: number, bytes: Uint8Array): void {
 /** Returns what is left when a non-blocking descriptor has been full for `maxStallMs`. */
 function writeUntilStalled(fd: number, bytes: Uint8Array, maxStallMs: number): Uint8Array {
   let rest = bytes
-  for (let waited = 0; rest.length > 0 && waited < maxStallMs; ) {
+  for (let waited = 0; rest.length > 0 && waited < maxStallMs;) {
     try {
       rest = rest.subarray(writeSync(fd, rest))
       waited = 0

@@ -50,7 +50,7 @@ export async function* requestPagesById(
 
   const withoutRepeats = createRepeatFilter(question)
 
-  for (let page: PageOptions | undefined = {}; page; ) {
+  for (let page: PageOptions | undefined = {}; page;) {
     const answer = await ask({...options, ...page})
     if (isFault(answer)) {
       // An old server has no responder for a new endpoint, but does answer VARZ.

@@ -12,7 +12,6 @@ import {
   type Payload,
   PermissionViolationError,
   ProtocolHandler,
-  type Publisher,
   type PublishOptions,
   type Request,
   type RequestOne,
@@ -69,14 +68,6 @@ const DEFAULT_REQUEST_MS = 1000
 const BaseConnection = NatsConnectionImpl as unknown as new (
   options: ConnectionOptions,
 ) => NatsConnectionImpl
-
-/** `guardedCallback` is new in nats.js 3.5. */
-const BaseHandler = ProtocolHandler as unknown as new (
-  options: ConnectionOptions,
-  publisher: Publisher,
-) => ProtocolHandler & {
-  guardedCallback(subscription: SubscriptionImpl, error: Error | null, message: Msg): void
-}
 
 /** The connection that commands use. */
 export class Connection extends BaseConnection {
@@ -152,7 +143,7 @@ export class Connection extends BaseConnection {
 }
 
 /** Speaks the protocol for a connection, also after it reconnects. */
-export class Handler extends BaseHandler {
+export class Handler extends ProtocolHandler {
   watcher?: Watcher
   traffic?: Traffic
   /**
@@ -281,10 +272,7 @@ export class Handler extends BaseHandler {
     super.processMsg(message, data)
   }
 
-  /**
-   * nats.js 3.5 prints what a message handler throws, and goes on. Here it ends the connection, as
-   * with 3.4.
-   */
+  /** nats.js prints what a message handler throws, and goes on. Here it ends the connection. */
   override guardedCallback(
     subscription: SubscriptionImpl,
     error: Error | null,

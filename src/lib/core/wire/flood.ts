@@ -51,7 +51,7 @@ export async function flood(
     progress(upTo)
   }
 
-  for (let sent = 0; sent < count && !signal.aborted; ) {
+  for (let sent = 0; sent < count && !signal.aborted;) {
     const messages = Math.min(perBlock, count - sent)
     sendOperations(nc, messages === perBlock ? block : block.subarray(0, messages * bytes.length))
     sent += messages

@@ -190,7 +190,7 @@ export class Upload {
   private async sendChunk(chunk: Buffer, buffer: Buffer): Promise<void> {
     const {connection, window} = this
     const link = getLink(connection)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       while (!window.hasRoom(link.sendWindow)) await window.nextAck()
       if (this.isStopped) return
 

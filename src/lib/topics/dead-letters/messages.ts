@@ -94,7 +94,7 @@ async function* readStream(
   const listLetters = (start: number, end: number) =>
     sequences.slice(start, end).flatMap((sequence) => bySequence.get(sequence) ?? [])
 
-  for (let next = 0; next < sequences.length; ) {
+  for (let next = 0; next < sequences.length;) {
     const batch = await orProblem(() => readBatch(origin, sequences, next, reporter))
     if (typeof batch === 'string') {
       // Further requests would fail in the same way, each after the timeout.

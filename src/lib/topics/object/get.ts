@@ -216,7 +216,7 @@ async function resumePart(
   const progress = await findResumePoint(api, stored, size, hooks)
   const hash = createHash('sha256')
   const buffer = Buffer.allocUnsafe(READ_BYTES)
-  for (let at = 0; at < progress.size; ) {
+  for (let at = 0; at < progress.size;) {
     hooks.signal.throwIfAborted()
     const {bytesRead} = await file.read(buffer, 0, Math.min(READ_BYTES, progress.size - at), at)
     if (bytesRead === 0) throw new CliError('the partial download was truncated')

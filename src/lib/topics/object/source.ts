@@ -67,7 +67,7 @@ export class BlockPool {
 
   /** Copies bytes into blocks, and returns the full ones. */
   *fill(bytes: Uint8Array): Generator<UploadBlock> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       this.open ??= this.take()
       const block = this.open
       const part = bytes.subarray(at, at + block.buffer.length - block.size)

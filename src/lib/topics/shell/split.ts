@@ -245,7 +245,7 @@ function quoteEnd(text: string, from: number, platform: NodeJS.Platform): number
 
 /** The position at the end of the closing line of a here-document. */
 function documentEnd(text: string, from: number, document: HereDocument): number {
-  for (let at = from; at < text.length; ) {
+  for (let at = from; at < text.length;) {
     const newline = text.indexOf('\n', at)
     const next = newline < 0 ? text.length : newline
     if (isClosingLine(text.slice(at, next), document)) return next

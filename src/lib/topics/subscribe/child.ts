@@ -1,6 +1,6 @@
 import type {ChildProcess} from 'node:child_process'
 import type {Readable} from 'node:stream'
-import spawn from 'cross-spawn'
+import {spawn} from 'cross-spawn'
 import {after, waitAtMost} from '#core/base/timer.ts'
 import type {Variables} from '#core/connection/variables.ts'
 import {isWindows} from '#core/os/platform.ts'

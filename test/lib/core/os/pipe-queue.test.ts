@@ -35,7 +35,7 @@ test('pieces end with a line, and only a long line makes one too large', () => {
   for (let run = 0; run < 200; run++) {
     const longest = [10, 3000, 9000][below(3)]!
     const lines = Array.from({length: 1 + below(40)}, () => `${'x'.repeat(below(longest))}\n`)
-    for (let rest = Buffer.from(lines.join('')); rest.length > 0; ) {
+    for (let rest = Buffer.from(lines.join('')); rest.length > 0;) {
       const piece = Buffer.from(takeWholeLines(rest))
       expect(piece.at(-1)).toBe(10)
       if (piece.length > ATOMIC_BYTES) expect(piece.indexOf(10)).toBe(piece.length - 1)

@@ -54,6 +54,7 @@ describe('nats.js has', () => {
     'sendCommand',
     'flush',
     'processMsg',
+    'guardedCallback',
     'processPong',
     'dispatchStatus',
     'close',
@@ -92,7 +93,7 @@ describe('nats.js has', () => {
   })
 })
 
-test('throws errors of message handlers, which nats.js 3.5 only prints', async () => {
+test('throws errors of message handlers, which nats.js only prints', async () => {
   const {protocol} = (await connect()) as Connection
   const callback = () => {
     throw new TypeError('of our own')

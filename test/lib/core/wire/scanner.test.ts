@@ -157,7 +157,7 @@ const line = (name: string, rest: string) => Buffer.from(`${name} ${rest}\r\n`)
 
 function cut(stream: Buffer, next: (below: number) => number, most: number): Buffer[] {
   const chunks: Buffer[] = []
-  for (let at = 0; at < stream.length; ) {
+  for (let at = 0; at < stream.length;) {
     const to = Math.min(stream.length, at + 1 + next(most))
     chunks.push(stream.subarray(at, to))
     at = to

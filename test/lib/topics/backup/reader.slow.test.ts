@@ -58,7 +58,7 @@ function write(messages: ArchivedMessage[]): Buffer {
 /** Compresses data in chunks of random sizes, with padding between them. */
 function pack(data: Buffer, {below}: Random): Buffer {
   const chunks: Buffer[] = [S2_IDENTIFIER]
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     const part = data.subarray(at, at + 1 + below(below(3) === 0 ? 4 : 900))
     chunks.push(below(2) === 0 ? storeChunk(part) : compressChunk(part))
     at += part.length

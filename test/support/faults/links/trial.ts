@@ -150,7 +150,7 @@ export class LinkTrial {
       isDone = true
     })
 
-    for (const end = realNow() + REAL_LIMIT_MS; ; ) {
+    for (const end = realNow() + REAL_LIMIT_MS; ;) {
       await this.proxy.settle()
       if (isDone) return
       if (clock.elapsed > LIMIT_MS) throw new Error(`no end within ${LIMIT_MS / 1000} s`)

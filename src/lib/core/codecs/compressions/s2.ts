@@ -100,7 +100,7 @@ export function measureChunk(type: number, content: Buffer): number {
 function readStream(body: Buffer, limit: number): Buffer {
   const parts: Buffer[] = []
   let left = limit
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const type = body.readUInt8(at)
     const start = at + 4
     if (start > body.length) throw new Error('it is truncated')

@@ -35,7 +35,7 @@ const COMPRESSED = 2
  */
 export function splitFrames(body: Buffer): ZstdFrame[] {
   const frames: ZstdFrame[] = []
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const magic = readInteger(body, at, 4)
     if (magic >>> 4 === SKIPPABLE_MAGIC) {
       at += 8 + readInteger(body, at + 4, 4)
@@ -60,7 +60,7 @@ function readFrame(body: Buffer): ZstdFrame {
   let lastBlock = at
   let maxSize = 0
 
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const header = readInteger(body, at, 3)
     const type = (header >> 1) & 3
     const blockSize = header >> 3

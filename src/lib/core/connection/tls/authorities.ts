@@ -108,10 +108,9 @@ function readSystemFile(path: string): string {
   }
 }
 
-/** The certificate store of Windows or the keychain of macOS. Node reads them from 22.15 on. */
+/** The certificate store of Windows or the keychain of macOS. */
 function readCertificateStore(): string[] {
-  const tls: object = process.getBuiltinModule('node:tls')
-  return (tls as {getCACertificates?(type: string): string[]}).getCACertificates?.('system') ?? []
+  return process.getBuiltinModule('node:tls').getCACertificates('system')
 }
 
 /**

@@ -76,7 +76,7 @@ const readChildren = (value: Value | undefined): Value[] => (value ? readValues(
 
 function readValues(der: Buffer): Value[] {
   const values: Value[] = []
-  for (let at = 0; at < der.length; ) {
+  for (let at = 0; at < der.length;) {
     const first = der.readUInt8(at + 1)
     // From 128 on, the first byte of a length says how many bytes follow.
     const isLong = first >= 0x80

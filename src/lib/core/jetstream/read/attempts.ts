@@ -35,7 +35,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     await startAtNewest(session.state!)
   }
 
-  for (let keepsOldConsumer = false; ; ) {
+  for (let keepsOldConsumer = false; ;) {
     // The stream may limit the number of its consumers. But when an interest stream changes from
     // push to pull, it keeps the unread messages only as long as the old consumer exists.
     if (!keepsOldConsumer) await session.removeConsumers()

@@ -50,7 +50,7 @@ export async function* getBatches(
   const cursors = (subjects.length > 0 ? subjects : ['>']).map(
     (subject) => new Cursor(getter, subject, range),
   )
-  for (let next = first; next <= last; ) {
+  for (let next = first; next <= last;) {
     const unfinished = cursors.filter((cursor) => cursor.next <= last)
     await forEachConcurrently(unfinished, CONCURRENCY.requests, (cursor) =>
       retry(() => cursor.readBatchIfEmpty(1 / unfinished.length)),

@@ -106,7 +106,7 @@ async function waitForStream(session: ReadSession, cause: CliError): Promise<voi
   await session.waitToRetry(cause)
 
   // `session.retry` would report that reading resumes, although no batch has succeeded yet.
-  for (let isChecked = false; !isChecked; ) {
+  for (let isChecked = false; !isChecked;) {
     try {
       await session.checkAndRefreshState()
       isChecked = true

@@ -45,7 +45,7 @@ export async function readSlice(
   {method = readWithBestMethod, needsOneStream, ...context}: ReadOptions,
 ): Promise<void> {
   const isFollowing = given.end === undefined
-  for (let slice = given; ; ) {
+  for (let slice = given; ;) {
     const {stream, state, retention} = slice
     const isRestart = slice !== given
     const options = {...context, stream, state, retention, isFollowing, resumes: isRestart}

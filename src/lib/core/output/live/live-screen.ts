@@ -151,7 +151,7 @@ export class LiveView<T extends object> {
     this.redraw()
 
     try {
-      for (let shownRounds = 0; !this.isOver; ) {
+      for (let shownRounds = 0; !this.isOver;) {
         const roundEnded = new Promise<void>((resolve) => {
           this.endRound = resolve
         })

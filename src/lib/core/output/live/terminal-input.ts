@@ -137,7 +137,7 @@ export class TerminalInput extends Readable {
 }
 
 /**
- * Since Node 22, and in Bun, `destroy` closes descriptor 0 despite `autoClose`. The next command
+ * In Node and Bun, `destroy` closes descriptor 0 despite `autoClose`. The next command
  * needs it.
  */
 const WITHOUT_CLOSING = {read, close: (_fd: number, done: () => void) => done()}

@@ -63,7 +63,7 @@ export class MonitoringPort {
     }
 
     const withoutRepeats = createRepeatFilter(question)
-    for (let pageOptions: PageOptions | undefined = {}; pageOptions; ) {
+    for (let pageOptions: PageOptions | undefined = {}; pageOptions;) {
       const page = await this.read(kind, {...options, ...pageOptions})
       // Since 2.10, the system account gets the status as a field.
       const isOlderServer = /^2\.\d\./.test(this.server.ver)

@@ -1,4 +1,4 @@
-import {type ED25519KeyPairOptions, generateKeyPairSync, randomBytes} from 'node:crypto'
+import {generateKeyPairSync, randomBytes} from 'node:crypto'
 import {fromPublic, fromSeed, type KeyPair, Prefix} from '@nats-io/nkeys'
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
@@ -136,10 +136,10 @@ export async function vanityKey(
     )
   }
 
-  const der: ED25519KeyPairOptions<'der', 'der'> = {
+  const der = {
     publicKeyEncoding: {format: 'der', type: 'spki'},
     privateKeyEncoding: {format: 'der', type: 'pkcs8'},
-  }
+  } as const
 
   // Three times as fast as createKeyFromBytes().
   const generate = () =>

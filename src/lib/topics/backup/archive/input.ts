@@ -76,7 +76,7 @@ export class ArchiveInput {
 
     // If the length is wrong, the part that is never written takes no memory.
     const whole = Buffer.allocUnsafe(length)
-    for (let size = 0; size < length; ) {
+    for (let size = 0; size < length;) {
       if (await this.isOver()) throw new Damage('it is truncated')
       size += this.take(Math.min(length - size, this.available)).copy(whole, size)
     }

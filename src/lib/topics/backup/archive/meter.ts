@@ -38,7 +38,7 @@ export class ArchiveMeter {
   update(piece: Uint8Array): void {
     this.hash.update(piece)
     this.size += piece.length
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       if (this.left > 0) {
         const skipped = Math.min(this.left, piece.length - at)
         this.left -= skipped

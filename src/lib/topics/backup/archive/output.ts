@@ -59,7 +59,7 @@ export class ArchiveOutput {
 }
 
 export function writeAt(file: number, data: Buffer, position: number): void {
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     at += writeSync(file, data, at, data.length - at, position + at)
   }
 }

@@ -90,7 +90,7 @@ function splitEvenly(samples: Sample[], total: number, partCount: number): Sampl
   let part = 0
   let placed = 0
   for (const sample of samples) {
-    for (let left = sample.count; left > 0; ) {
+    for (let left = sample.count; left > 0;) {
       const partEnd = Math.round((total * (part + 1)) / partCount)
       const taken = Math.min(left, partEnd - placed)
       parts[part]!.push({...sample, count: taken})

@@ -243,7 +243,7 @@ const createSource = ({size, randomPayload}: WorkloadOptions['plan']): UploadSou
   isRepeatable: true,
   size,
   async *read(blocks: BlockPool): AsyncGenerator<UploadBlock> {
-    for (let left = size; left > 0; ) {
+    for (let left = size; left > 0;) {
       const block = blocks.take()
       block.size = Math.min(left, block.buffer.length)
       if (randomPayload) writeRandom(block.buffer, 0, block.size)

@@ -56,7 +56,7 @@ class AtomicPublisher implements Workload {
 
   private async sendAll(run: ClientRun): Promise<void> {
     const {plan} = this.options
-    for (let finished = 0; finished < run.share.count && !run.isOver; ) {
+    for (let finished = 0; finished < run.share.count && !run.isOver;) {
       const count = await this.sendUntilStored(run, finished)
       if (count === 0) return
       finished += count

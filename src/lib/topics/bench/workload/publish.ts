@@ -88,7 +88,7 @@ export class GroupPublisher implements Workload {
     const {share, pace, signal} = run
     this.unconfirmed = []
 
-    for (let sent = 0; sent < share.count && !run.isOver; ) {
+    for (let sent = 0; sent < share.count && !run.isOver;) {
       if (!client.isConnected) {
         this.endGroup(run)
         await client.whenConnected(run)

@@ -146,7 +146,7 @@ async function requestEach(
   take: (stored: StoredMessage) => void,
 ) {
   let count = 1
-  for (let next = from; next <= to; ) {
+  for (let next = from; next <= to;) {
     const sequences = Array.from({length: count}, (_, i) => plus(next, i))
     const answers = await Promise.all(
       sequences.map((seq) => getMessage(api, stream.config.name, {seq, next_by_subj: filter})),
