@@ -12,7 +12,6 @@ const OCLIF_UNUSED =
 
 /** Files whose text is changed. */
 const OCLIF_FILES = /@oclif[\\/]core[\\/]lib[\\/](command|args|flags|parser[\\/]parse)\.js$/
-const FZSTD = /[\\/]fzstd[\\/](esm|lib)[\\/]index\.m?js$/
 
 /** Modules by name and importer, with their replacements. */
 const PATCHES = {
@@ -47,7 +46,7 @@ const isWanted = (name) => name !== process.env.WITHOUT_PATCH
 const REPLACED = Object.entries(PATCHES).flatMap(([name, rules]) => (isWanted(name) ? rules : []))
 
 /** The rules that have not matched yet, in any build of this process. */
-const unmatched = new Set([OCLIF_UNUSED, OCLIF_FILES, FZSTD, ...REPLACED.map(([name]) => name)])
+const unmatched = new Set([OCLIF_UNUSED, OCLIF_FILES, ...REPLACED.map(([name]) => name)])
 
 /**
  * Call this after the last bundle. A rule stops matching when a library renames a module, which
@@ -101,18 +100,6 @@ export const slim = {
       const contents = text.replaceAll(/require\("node:(os|readline|url|util)"\)/g, '{}')
       if (contents === text) throw new Error(`${path} no longer loads modules of Node`)
       return {contents: withoutStdoutListener(contents, path), loader: 'js'}
-    })
-
-    // fzstd does not check that a copy fits into its block, so that 20 damaged bytes can keep it
-    // busy for a minute.
-    build.onLoad({filter: FZSTD}, async ({path}) => {
-      unmatched.delete(FZSTD)
-      const text = await readFile(path, 'utf8')
-      const check =
-        'if (oubt + ml > spl || spl + ll > buf.length) throw new RangeError("block too large");'
-      const contents = text.replace('for (var i = 0; i < ll; ++i) {', `${check} $&`)
-      if (contents === text) throw new Error(`${path} no longer copies literals in a loop`)
-      return {contents, loader: 'js'}
     })
   },
 }

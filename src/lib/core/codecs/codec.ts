@@ -39,6 +39,5 @@ export type Codec = {
  */
 export type Compression = {
   decompress(body: Buffer, limit: number): Buffer
-  /** Absent if this version of Node cannot do it. */
-  compress?(body: Uint8Array): Uint8Array
+  compress(body: Uint8Array): Uint8Array
 }

@@ -40,12 +40,6 @@ export class Encoder implements BodyEncoder {
 
     const codec = (await loadSimpleCodecs((name) => name === format)).get(format)
     const compressor = (await loadCompressions((name) => name === compression)).get(compression)
-    if (compression && !compressor?.compress) {
-      throw new UsageError(
-        `--encode: ${compression} needs Node 22.15 or later`,
-        'update Node, or use gzip',
-      )
-    }
 
     return new Encoder(
       kind,
@@ -67,7 +61,7 @@ export class Encoder implements BodyEncoder {
   ): Uint8Array {
     const {kind, compression} = this
     const data = kind.format ? this.convert(body, this.codecFor(subject, headers), original) : body
-    return compression?.compress?.(data) ?? data
+    return compression?.compress(data) ?? data
   }
 
   /**

@@ -10,19 +10,13 @@ const CODECS: {[name in FormatName]?: () => Promise<Codec>} = {
 /** What can be decoded of these formats without a schema. */
 const SCHEMALESS: {[name in FormatName]?: () => Promise<Codec>} = {
   protobuf: async () => (await import('./formats/protobuf-raw.ts')).rawProtobuf,
-  avro: async () => (await loadAvro()).schemalessAvro,
+  avro: async () => (await import('./formats/avro.ts')).schemalessAvro,
 }
 
 const COMPRESSIONS: {[name in CompressionName]: () => Promise<Compression>} = {
   gzip: async () => (await import('./compressions/gzip.ts')).gzip,
-  zstd: async () => (await import('./compressions/zstd.ts')).loadZstd(),
+  zstd: async () => (await import('./compressions/zstd.ts')).zstd,
   s2: async () => (await import('./compressions/s2.ts')).s2,
-}
-
-/** Container files of Avro can be compressed with zstd. */
-export async function loadAvro() {
-  await COMPRESSIONS.zstd()
-  return import('./formats/avro.ts')
 }
 
 /** Loads the code of formats. Those that need a schema are in schemas.ts. */

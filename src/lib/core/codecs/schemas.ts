@@ -6,7 +6,6 @@ import {matcher} from '#core/message/subject.ts'
 import {statIfExists} from '#core/os/files.ts'
 import type {Codec} from './codec.ts'
 import type {FormatName} from './kind.ts'
-import {loadAvro} from './load.ts'
 import {findHeader, isSpecific, parseSchemaFlag, type SchemaFlag} from './schema-flag.ts'
 
 /** The flags that describe schemas. */
@@ -147,7 +146,7 @@ async function openCodec(
     return openProtobuf(file, type, {importPaths, printsDefaults, mayChooseLater})
   }
 
-  const {openAvro, openAvroTypes} = await loadAvro()
+  const {openAvro, openAvroTypes} = await import('./formats/avro.ts')
   const others = all
     .filter((other) => other !== flag && other.format === 'avro')
     .map((other) => other.file)

@@ -3,7 +3,7 @@ import {dirname, join} from 'node:path'
 import {crc32, deflateRawSync} from 'node:zlib'
 import snappy from 'snappyjs'
 import {describe, expect, test} from 'vitest'
-import {loadAvro} from '#core/codecs/load.ts'
+import {openAvro, schemalessAvro} from '#core/codecs/formats/avro.ts'
 import type {ValueType} from '#core/expression/types.ts'
 import {
   avroContainer,
@@ -14,8 +14,6 @@ import {
   openAvroSchema,
 } from '#support/fixtures/codecs.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
-
-const {openAvro, schemalessAvro} = await loadAvro()
 
 const folder = temporaryFolder()
 const open = (schema: unknown) => openAvroSchema(folder, schema)

@@ -2,7 +2,7 @@ import {gzipSync} from 'node:zlib'
 import {describe, expect, test} from 'vitest'
 import {gzip} from '#core/codecs/compressions/gzip.ts'
 import {s2} from '#core/codecs/compressions/s2.ts'
-import {loadZstd} from '#core/codecs/compressions/zstd.ts'
+import {zstd} from '#core/codecs/compressions/zstd.ts'
 import {generator} from '#support/random/random.ts'
 
 const MIB = 1024 * 1024
@@ -23,8 +23,7 @@ describe('gzip', () => {
   })
 })
 
-describe('zstd', async () => {
-  const zstd = await loadZstd()
+describe('zstd', () => {
   /**
    * Written by the reference implementation: with the size in the header, and as a stream without
    * it.
@@ -78,6 +77,11 @@ describe('zstd', async () => {
     for (const size of [26, 28]) {
       expect(() => zstd.decompress(Buffer.from(whole).fill(size, 5, 6), MIB)).toThrow()
     }
+  })
+
+  test('reads what it has compressed', () => {
+    const body = Buffer.from('order 17 '.repeat(40_000))
+    expect(zstd.decompress(Buffer.from(zstd.compress(body)), MIB).equals(body)).toBe(true)
   })
 
   test('verifies checksums', () => {

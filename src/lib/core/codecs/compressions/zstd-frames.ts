@@ -6,15 +6,10 @@ export type ZstdFrame = {
   bytes: Buffer
   /** The size of its content, if it declares one. */
   size?: number
-  /** The most that its blocks can contain. */
-  maxSize: number
-  /** The position of its last block in `bytes`. */
-  lastBlock: number
-  hasChecksum: boolean
 }
 
-export const MAX_BLOCK_BYTES = 128 * 1024
-export const CHECKSUM_BYTES = 4
+const MAX_BLOCK_BYTES = 128 * 1024
+const CHECKSUM_BYTES = 4
 
 const MAGIC = 0xfd2fb528
 /** The last four bits can have any value. */
@@ -57,8 +52,6 @@ export function splitFrames(body: Buffer): ZstdFrame[] {
 function readFrame(body: Buffer): ZstdFrame {
   const {size, hasChecksum, length} = readHeader(body)
   let at = length
-  let lastBlock = at
-  let maxSize = 0
 
   for (let isLast = false; !isLast;) {
     const header = readInteger(body, at, 3)
@@ -67,14 +60,12 @@ function readFrame(body: Buffer): ZstdFrame {
     if (type > COMPRESSED || blockSize > MAX_BLOCK_BYTES) throw new Error('it is damaged')
 
     isLast = (header & 1) > 0
-    lastBlock = at
-    maxSize += type === COMPRESSED ? MAX_BLOCK_BYTES : blockSize
     at += 3 + (type === REPEATED_BYTE ? 1 : blockSize)
   }
 
   if (hasChecksum) at += CHECKSUM_BYTES
   if (at > body.length) throw truncated()
-  return {bytes: body.subarray(0, at), size, maxSize, lastBlock, hasChecksum}
+  return {bytes: body.subarray(0, at), size}
 }
 
 function readHeader(body: Buffer): {size?: number; hasChecksum: boolean; length: number} {

@@ -1,24 +1,10 @@
-import * as zlib from 'node:zlib'
+import {zstdCompressSync, zstdDecompressSync} from 'node:zlib'
 import type {Compression} from '../codec.ts'
 import {limited, tooLargeDecompressed} from './limit.ts'
 import {splitFrames, type ZstdFrame} from './zstd-frames.ts'
 
-/** Absent before Node 22.15. */
-const {zstdCompressSync, zstdDecompressSync} = zlib as {
-  zstdCompressSync?: (body: Uint8Array) => Buffer
-  zstdDecompressSync?: (body: Uint8Array, options: {maxOutputLength: number}) => Buffer
-}
-
-let fallback: ((frame: ZstdFrame, limit: number) => Buffer) | undefined
-
-/** Must be awaited before anything is decompressed. It loads the libraries that Node 20 needs. */
-export async function loadZstd(): Promise<Compression> {
-  if (!zstdDecompressSync) fallback ??= await (await import('./zstd-fallback.ts')).openFallback()
-  return zstd
-}
-
-const zstd: Compression = {
-  // Node 22 and 24 stop after the first frame, and do not notice that one is truncated.
+export const zstd: Compression = {
+  // Node ignores other data after the last frame, and has no limit on the number of frames.
   decompress: (body, limit) => decompressFrames(splitFrames(body), limit),
   compress: zstdCompressSync,
 }
@@ -37,7 +23,6 @@ export function decompressFrames(frames: ZstdFrame[], limit: number): Buffer {
 
 function decompressFrame(frame: ZstdFrame, limit: number): Buffer {
   if ((frame.size ?? 0) > limit) throw tooLargeDecompressed()
-  if (!zstdDecompressSync) return fallback!(frame, limit)
   // Node refuses a limit of 0.
   return limited(() => zstdDecompressSync(frame.bytes, {maxOutputLength: Math.max(limit, 1)}))
 }
