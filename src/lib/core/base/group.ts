@@ -1,11 +1,3 @@
-/** Like Map.groupBy, which Node 20 lacks. */
-export function groupBy<T, K>(items: Iterable<T>, toKey: (item: T) => K): Map<K, [T, ...T[]]> {
-  const groups = new Map<K, [T, ...T[]]>()
-  for (const item of items) {
-    const key = toKey(item)
-    const group = groups.get(key)
-    if (group) group.push(item)
-    else groups.set(key, [item])
-  }
-  return groups
-}
+/** `Map.groupBy`, with a type which says that no group is empty. */
+export const groupBy = <T, K>(items: Iterable<T>, toKey: (item: T) => K) =>
+  Map.groupBy(items, toKey) as Map<K, [T, ...T[]]>
