@@ -56,12 +56,14 @@ describe('JSON with numbers as keys', () => {
   const nested = `{"999":{"\\u003998":{"997" :${'{"996":'.repeat(7)}0${'}'.repeat(10)}`
   const objects = `[${Array(10_000).fill(nested).join()}]`
   const body = `{"name":"found","many":${objects}}`
+  /** In KiB. Node reserves 512 MiB for code at its start, which `ulimit` counts although it is unused. */
+  const limit = 600_000 + (process.env.NATS_PROGRAM ? 0 : 512 * 1024)
   const folder = temporaryFolder()
   const file = join(folder, 'body.json')
 
   async function run(command: string) {
     const {stdout, stderr} = await nats.shell(
-      `ulimit -c 0 && ulimit -d 600000 && { ${command}; echo "exit code $?"; } | tail -c 100`,
+      `ulimit -c 0 && ulimit -d ${limit} && { ${command}; echo "exit code $?"; } | tail -c 100`,
     )
     expect(stdout, stderr).toContain('exit code 0')
   }
