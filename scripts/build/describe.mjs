@@ -1,11 +1,9 @@
 import {readFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
-import {tsImport} from 'tsx/esm/api'
+import {guides} from '../../src/help/guides.ts'
+import {commandTree} from '../../src/help/tree.ts'
 import {readManifest} from './manifest.mjs'
-
-const {guides} = await tsImport('../../src/help/guides.ts', import.meta.url)
-const {commandTree} = await tsImport('../../src/help/tree.ts', import.meta.url)
 
 /** The topics that take flags before their command, as they do in the Go client. */
 const TOPICS_WITH_FLAGS = [

@@ -2,9 +2,7 @@
 import {readFile, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {Plugin} from '@oclif/core'
-import {tsImport} from 'tsx/esm/api'
-
-const {commandTree} = await tsImport('../../src/help/tree.ts', import.meta.url)
+import {commandTree} from '../../src/help/tree.ts'
 
 /**
  * The declarations of the commands in the format of `oclif manifest`, and their classes.

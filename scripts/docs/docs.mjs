@@ -3,11 +3,9 @@
 // commands print.
 import {mkdir, realpath, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
-import {tsImport} from 'tsx/esm/api'
+import {findGuide, guides} from '../../src/help/guides.ts'
 import {jsonTables} from './json-tables.mjs'
 import {describeBuild, describeImpact, markUp, showsDefault, splitByGroup} from './program.mjs'
-
-const {findGuide, guides} = await tsImport('../../src/help/guides.ts', import.meta.url)
 
 const root = join(import.meta.dirname, '..', '..')
 const folder = join(root, 'docs', 'commands')

@@ -11,7 +11,7 @@ const root = join(import.meta.dirname, '..', '..')
 /** Writes the result of a script's function `generate`, which also names the files of its types. */
 async function writeJson(path, script) {
   const text = await cached(root, script, async () => {
-    // Vite runs TypeScript, which Node 20 cannot.
+    // Vite lists the modules that the script imports, which the cache needs.
     const {runnerImport} = await import('vite')
     const {module, dependencies} = await runnerImport(join(root, 'scripts', 'docs', script))
     const {result, sources} = module.generate()

@@ -1,4 +1,4 @@
-import fields from './server-fields.json'
+import fields from './server-fields.json' with {type: 'json'}
 import {BOOLEAN, DURATION, NUMBER, TEXT, TEXT_OR_NUMBER, TIME, type ValueType} from './types.ts'
 
 /**

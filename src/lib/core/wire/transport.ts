@@ -8,7 +8,7 @@ import type {OnReadOpts, Socket} from 'node:net'
 import type {Duplex} from 'node:stream'
 import type {DetailedPeerCertificate} from 'node:tls'
 import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
-import {version} from '@nats-io/transport-node/package.json'
+import nodeTransport from '@nats-io/transport-node/package.json' with {type: 'json'}
 import {parsePlainJson} from '#core/base/json.ts'
 import {MAX_TIMER_MS} from '#core/base/timer.ts'
 import {resolveWithBun, tryAddresses} from './bun-connect.ts'
@@ -60,7 +60,7 @@ export type TransportOwner = {
  */
 export class Transport implements NatsTransport {
   readonly lang = 'nats.js'
-  readonly version = version
+  readonly version = nodeTransport.version
   /**
    * The stage that is running, or that has failed. It stays `login` once nats.js has taken over.
    */

@@ -4,7 +4,7 @@ import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {textOrNoneFlag} from '#core/flags/flags.ts'
 import {readNamedText} from '#core/os/files.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
-import codes from './codes.json'
+import codes from './codes.json' with {type: 'json'}
 
 /** An error of JetStream, with the names of the server's own errors.json. */
 export type ErrorCode = {

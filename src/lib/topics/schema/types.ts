@@ -1,5 +1,5 @@
 import {findSimilarWord} from '#core/base/flag-words.ts'
-import schemas from './schemas.json'
+import schemas from './schemas.json' with {type: 'json'}
 
 type Schema = {[keyword: string]: unknown}
 
