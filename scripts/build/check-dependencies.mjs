@@ -1,5 +1,10 @@
-// Ends a script with one line instead of a stack trace if the tools for the build are missing.
+// Ends a script with one line instead of a stack trace if the tools for the build are missing or too old.
 import {createRequire} from 'node:module'
+
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  console.error(`error: Node ${process.versions.node} is too old: install Node 26 or newer`)
+  process.exit(1)
+}
 
 try {
   createRequire(import.meta.url).resolve('esbuild')
