@@ -18,9 +18,7 @@ const PATCHES = {
   // Signatures: node:crypto is a hundred times faster.
   nacl: [[/^\.\/nacl(\.js)?$/, /@nats-io[\\/]nkeys/, 'nacl.cjs']],
   // src/lib/core/connection/login/credentials.ts loads nkeys only for a login that needs it.
-  nkeys: [[/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs']],
-  // The benchmark of nats.js would add 7 KB to every command that connects.
-  bench: [[/^\.\/bench(\.js)?$/, /@nats-io[\\/]nats-core/, 'unused.cjs']],
+  nkeys: [[/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'no-nkeys.mjs']],
   // cli-table3 measures each cell six times.
   'string-width': [[/^string-width$/, /cli-table3/, 'string-width.cjs']],
   'table-layout': [[/^\.\/layout-manager$/, /cli-table3/, 'table-layout.cjs']],
