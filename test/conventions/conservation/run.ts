@@ -39,7 +39,7 @@ const NO_LIMITS = 'enabled'
 const READING = new RegExp(
   [
     /^\$JS\.API\.(INFO|STREAM\.(INFO|NAMES|LIST|MSG\.GET|SNAPSHOT)|CONSUMER\.(INFO|NAMES|LIST)|DIRECT\.GET)(\.|$)/,
-    /^\$JS\.API\.CONSUMER\.(CREATE|DELETE|MSG\.NEXT)\.\w+\.[\dA-Z]{22}/,
+    /^\$JS\.API\.CONSUMER\.(CREATE|DELETE|MSG\.NEXT)\.\w+\.[\dA-Za-z]{22}/,
     /^\$JS\.(FC|SNAPSHOT\.ACK)\./,
     /^\$SYS\.REQ\.(?!.*\.(KICK|LDM|RELOAD|UPDATE|DELETE)$)/,
     /^\$SRV\.(PING|INFO|STATS)/,
