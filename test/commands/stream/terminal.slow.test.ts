@@ -252,6 +252,12 @@ describe('stream commands at a terminal', () => {
     expect(stdout).toMatch(/Information for Stream (OTHER|ORIGIN|MIR)/)
   })
 
+  test('end at Escape in a list', async () => {
+    const running = terminal('stream info')
+    await answer(running, [['ORIGIN', '\u001b']])
+    expect((await running.done).code).toBe(130)
+  })
+
   test('offer a list only if no stream is named', async () => {
     const running = terminal('stream state --all')
     await answer(running, [['KV_HIDDEN', 'KV_']])
