@@ -76,7 +76,6 @@ describe('the code cache', () => {
   })
 
   test('only costs time if it cannot be written', async () => {
-    // With this path in NODE_COMPILE_CACHE, Node 22 itself never starts.
     const env = {XDG_CACHE_HOME: '/dev/null/no/such/place', NODE_COMPILE_CACHE: undefined}
     expect(await nats('context ls', {env})).toMatchObject(DONE)
   })
