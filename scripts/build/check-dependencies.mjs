@@ -1,4 +1,5 @@
-// Ends a script with one line instead of a stack trace if the tools for the build are missing or too old.
+// Ends a script with one line instead of a stack trace if Node is too old, or if the tools for the
+// build are missing.
 import {createRequire} from 'node:module'
 
 if (Number.parseInt(process.versions.node, 10) < 26) {

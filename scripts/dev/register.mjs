@@ -1,5 +1,6 @@
 // Lets Node import src/, and defines what the build would insert (src/globals.d.ts).
 import {readFileSync} from 'node:fs'
+// A named import would fail on an older Node before the check below can explain why.
 import module from 'node:module'
 import '../build/check-dependencies.mjs'
 

@@ -258,6 +258,13 @@ describe('stream commands at a terminal', () => {
     expect((await running.done).code).toBe(130)
   })
 
+  test('delete nothing at Escape in a confirmation', async () => {
+    const running = terminal('stream rm OTHER')
+    await answer(running, [['Really delete', '\u001b']])
+    expect((await running.done).code).toBe(130)
+    expect(await nats.json('stream ls')).toContain('OTHER')
+  })
+
   test('offer a list only if no stream is named', async () => {
     const running = terminal('stream state --all')
     await answer(running, [['KV_HIDDEN', 'KV_']])

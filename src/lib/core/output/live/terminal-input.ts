@@ -136,10 +136,7 @@ export class TerminalInput extends Readable {
   }
 }
 
-/**
- * In Node and Bun, `destroy` closes descriptor 0 despite `autoClose`. The next command
- * needs it.
- */
+/** `destroy` closes descriptor 0 despite `autoClose`. The next command needs it. */
 const WITHOUT_CLOSING = {read, close: (_fd: number, done: () => void) => done()}
 
 /** A new stream for stdin, because one that was closed or read to its end cannot be reused. */

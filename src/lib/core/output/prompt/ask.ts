@@ -15,8 +15,9 @@ export async function prompt<T>(
   input: NodeJS.ReadableStream = process.stdin,
 ): Promise<T> {
   const {openPromptOutput} = await import('./prompt-output.ts')
-  // The first call for an input sets how long Escape waits for the rest of a key. Node waits 500 ms.
-  // inquirer would wait 50 ms, and cancel the prompt at an arrow key that a slow link has split.
+  // An arrow key begins with the byte of Escape, which cancels a prompt. inquirer waits only 50 ms
+  // for the other bytes, too little on a slow link. Only the first call of `emitKeypressEvents` for
+  // an input sets that time, so this one keeps Node's 500 ms.
   process.getBuiltinModule('node:readline').emitKeypressEvents(input)
   // After Ctrl+Z and `fg`, Node leaves the input paused, which would end the program.
   const resume = () => setImmediate(() => input.resume())
