@@ -1,4 +1,4 @@
-import {writeFileSync} from 'node:fs'
+import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
@@ -263,6 +263,19 @@ describe('stream commands at a terminal', () => {
     await answer(running, [['Really delete', '\u001b']])
     expect((await running.done).code).toBe(130)
     expect(await nats.json('stream ls')).toContain('OTHER')
+  })
+
+  test.each([
+    ['Escape', '\u001b'],
+    ['Ctrl+C', '\u0003'],
+  ])('name the file with a faulty edit after %s', async (_, key) => {
+    const env = {NATS_URL: url, EDITOR: 'echo "[faulty" >', TMPDIR: temporaryFolder()}
+    const running = nats.inTerminal('stream edit OTHER', {env})
+    await answer(running, [['Edit again?', key]])
+    const {code, stdout} = await running.done
+    expect(code).toBe(130)
+    const [, path] = /the edited text is kept in (.+)/.exec(stdout) ?? []
+    expect(readFileSync(path!, 'utf8')).toBe('[faulty\n')
   })
 
   test('offer a list only if no stream is named', async () => {

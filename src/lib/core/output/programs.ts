@@ -66,7 +66,7 @@ export async function editText<T, R>(
       }
 
       const {message, exitCode} = describeError(error)
-      if (!isParsed && (await wantsAnotherTry(message))) continue
+      if (!isParsed && (await wantsAnotherTry(message, onExit))) continue
       throw new CliError(`${what} was not changed: ${message}`, {
         exitCode,
         cause: error,
@@ -77,10 +77,14 @@ export async function editText<T, R>(
   }
 }
 
-async function wantsAnotherTry(fault: string): Promise<boolean> {
+/** @param onExit called if the user cancels the question */
+async function wantsAnotherTry(fault: string, onExit: () => void): Promise<boolean> {
   if (!canAsk({needsStderr: true})) return false
   writeStderr(`${fault}\n`)
-  return askYes('Edit again?', 'EDITOR', true)
+  return askYes('Edit again?', 'EDITOR', true).catch((error) => {
+    onExit()
+    throw error
+  })
 }
 
 /**
