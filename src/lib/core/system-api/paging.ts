@@ -31,12 +31,18 @@ export const isFirstPage = ({offset, limit}: PageOptions): boolean =>
 
 /**
  * Decides how to get the rest of a list. Pages of a list that the server does not sort would repeat
- * some entries and omit others, so such a list is requested again as a whole.
+ * some entries and omit others, so such a list is requested again as a whole. So is the health of a
+ * server that was too busy to check it.
  *
  * @param data the response to the request for `page`
  */
 export function planNextPage(question: ServerQuestion, data: Json, page: PageOptions): PageStep {
   const {kind} = question
+  if (kind === 'HEALTHZ' && isFirstPage(page) && mayHaveBeenBusy(data)) {
+    // Servers ignore this offset. It only marks the second request.
+    return {isUsed: false, next: {offset: 0}}
+  }
+
   const {list, total}: KindFacts = REQUEST_KINDS[kind]
   if (list === undefined || total === undefined) return {isUsed: true}
 
@@ -73,6 +79,10 @@ export function planNextPage(question: ServerQuestion, data: Json, page: PageOpt
   const limit = page.limit ?? entries.length + overlap
   return {isUsed: true, next: {offset: end - overlap, limit}}
 }
+
+/** A server allows itself 1 ms to check its listeners, which a busy one can miss. */
+const mayHaveBeenBusy = (health: Json): boolean =>
+  toJson(health).includes('failed to be ready for connections after 1ms')
 
 /** The field that identifies an entry of a list whose pages overlap. */
 const ID_FIELDS: {[kind: string]: string} = {CONNZ: 'cid', JSZ: 'id'}
