@@ -77,7 +77,7 @@ describe('a cluster that refuses the first connection', () => {
 
 describe.each([
   ['without TLS', '', ''],
-  ['with TLS', tlsConfig(certificate), `--tlsca ${authority.ca}`],
+  ['with TLS', tlsConfig(certificate), `--tlsca ${authority.ca} --tlsname localhost`],
 ])('a full server %s', (_, config, flags) => {
   test('is left for another one of its cluster, except by rtt and context explain', async () => {
     const {first, second, entry} = await startAdvertising(config, {ofFirst: 'max_connections: 1'})

@@ -146,6 +146,7 @@ export class Session implements Dialer, Watcher {
     const route = {
       server,
       certified: tls.name ?? chooseCertifiedName(attempt),
+      hasFixedName: tls.name !== undefined || !isIpAddress(givenServer.host),
       tls,
       proxy,
       timeout: settings.timeout.value,

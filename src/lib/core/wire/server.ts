@@ -51,6 +51,11 @@ export type Route = {
   server: Server
   /** The name that the server's certificate must have. */
   certified: string
+  /**
+   * Whether advertised servers need a certificate for that name, too. Otherwise, an address in an
+   * unencrypted INFO could lead the login to any host with a trusted certificate.
+   */
+  hasFixedName: boolean
   tls: Tls
   proxy?: ProxyServer
   /** Milliseconds for each stage. */
@@ -85,6 +90,9 @@ export const isLoopback = (host: string): boolean =>
 /** For hosts that `URL` has normalized. All loopback names are one host. */
 export const isSameHost = (one: string, other: string): boolean =>
   one === other || (isLoopback(one) && isLoopback(other))
+
+export const isSameAddress = (one: Server, other: Server): boolean =>
+  one.port === other.port && isSameHost(one.host, other.host)
 
 /** For hosts that `URL` has normalized. Unlike `net.isIP`, this needs no module. */
 export const isIpAddress = (host: string): boolean =>

@@ -7,7 +7,11 @@
 import type {OnReadOpts, Socket} from 'node:net'
 import type {Duplex} from 'node:stream'
 import type {DetailedPeerCertificate} from 'node:tls'
-import type {ConnectionOptions, Transport as NatsTransport} from '@nats-io/nats-core/internal'
+import type {
+  ConnectionOptions,
+  Transport as NatsTransport,
+  ServerInfo,
+} from '@nats-io/nats-core/internal'
 import nodeTransport from '@nats-io/transport-node/package.json' with {type: 'json'}
 import {parsePlainJson} from '#core/base/json.ts'
 import {MAX_TIMER_MS} from '#core/base/timer.ts'
@@ -73,6 +77,8 @@ export class Transport implements NatsTransport {
   /** The TCP or TLS socket. */
   socket?: Socket | BunSocket
   encrypted = false
+  /** Makes nats.js ignore the addresses in the first INFO, which was not encrypted. */
+  tlsUpgraded = false
   /** Whether the server requires a client certificate. Known only if its INFO comes before TLS. */
   verifiesClients?: boolean
   /** OCSP response of the server. */
@@ -123,17 +129,10 @@ export class Transport implements NatsTransport {
 
       this.stage = 'info'
       const info = checkInfo(await this.readInfo())
-      passed?.('info', {info})
-
-      if (!this.encrypted && !isWebSocket(server)) {
-        if (tls.required && !info.tls_required && !info.tls_available) throw new NoTlsOffered()
-        if (tls.required || info.tls_required) {
-          this.verifiesClients = info.tls_verify === true
-          await this.startTls()
-          // `readInfo` listens to the plain socket, which the TLS socket has now replaced.
-          this.listenToStream()
-        }
-      }
+      const isPlain = !this.encrypted && !isWebSocket(server)
+      this.tlsUpgraded = isPlain && tls.required && !this.route.hasFixedName
+      passed?.('info', {info: this.tlsUpgraded ? {...info, connect_urls: undefined} : info})
+      if (isPlain && (tls.required || info.tls_required)) await this.upgrade(info)
 
       this.stage = 'login'
       // A full server sends INFO and -ERR, and hangs up. CONNECT and PING are sent in one write: a
@@ -146,6 +145,19 @@ export class Transport implements NatsTransport {
       // A socket that closes without an error causes a rejection with undefined.
       throw error ?? new ClosedByPeer()
     }
+  }
+
+  /** Starts TLS after the INFO. */
+  private async upgrade(info: ServerInfo): Promise<void> {
+    if (!info.tls_required && !info.tls_available) throw new NoTlsOffered()
+    this.verifiesClients = info.tls_verify === true
+    await this.startTls()
+
+    // Anybody on the network path can have added what followed the INFO in plain text.
+    const plain = Buffer.concat(this.earlyChunks.splice(0))
+    this.earlyChunks.push(plain.subarray(0, plain.indexOf('\r\n') + 2))
+    // `readInfo` listens to the plain socket, which the TLS socket has now replaced.
+    this.listenToStream()
   }
 
   /** nats.js begins to iterate when it is ready for data, which from then on goes to the owner. */
