@@ -12,7 +12,12 @@ export const renderCsv = (head: string[], rows: Value[][], delimiter = ','): str
 /** Numbers, and a dash for a missing one, are no formulas. */
 const FORMULA = /^(?![+-]?(\d[\d,.]*%?)?$)[=+\-@\t\r\n]/
 
+/** A spreadsheet may split at another delimiter than ours, and then ignores our quotes. */
+const INNER_FORMULA = /(?<=([;,\t\r\n])"*)(?=[=+\-@])/g
+
 function field(value: Value = '', delimiter: string): string {
-  const text = typeof value === 'string' && FORMULA.test(value) ? `'${value}` : String(value)
+  const prefix = typeof value === 'string' && FORMULA.test(value) ? "'" : ''
+  const text =
+    prefix + String(value).replace(INNER_FORMULA, (_, before) => (before === delimiter ? '' : "'"))
   return text.includes(delimiter) || /["\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -15,6 +15,17 @@ test('escapes formulas, but not numbers', () => {
   const texts = ['=1+1', '+A1', '-2+3', '@SUM(A1)', '\tx', '\r=1', "a'=b"]
   const numbers = ['-5', '+1.5%', '-1,234.5', '-', -5, -5n]
   expect(renderCsv(['=head'], [texts, numbers])).toBe(
-    `'=head\n'=1+1,'+A1,'-2+3,'@SUM(A1),'\tx,"'\r=1",a'=b\n-5,+1.5%,"-1,234.5",-,-5,-5\n`,
+    `'=head\n'=1+1,'+A1,'-2+3,'@SUM(A1),'\tx,"'\r'=1",a'=b\n-5,+1.5%,"-1,234.5",-,-5,-5\n`,
   )
+})
+
+test.each([
+  ['a;=1', ',', "a;'=1"],
+  ['a\t@b', ',', "a\t'@b"],
+  ['a;"+1"', ',', `"a;""'+1"""`],
+  ['a,=1', ';', "a,'=1"],
+  ['a,=1', ',', '"a,=1"'],
+  ['a;b=1', ',', 'a;b=1'],
+])('%j with the delimiter %s stays text at other delimiters, too', (text, delimiter, cell) => {
+  expect(renderCsv([text], [], delimiter)).toBe(`${cell}\n`)
 })
