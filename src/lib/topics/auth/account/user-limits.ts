@@ -4,12 +4,12 @@ import {quote} from '#core/base/text.ts'
 import {
   countFlag,
   durationNsFlag,
+  emptyMeansNotGiven,
   Flags,
   type FlagValues,
   numberLimit,
   repeatable,
   sizeLimit,
-  textOrNoneFlag,
 } from '#core/flags/flags.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {nanoDuration} from '#core/output/human.ts'
@@ -86,7 +86,12 @@ export const userFlags = {
     parse: async (text) => parseHours(text),
     summary: 'Allowed time of day, such as 08:00-17:30 (repeatable)',
   })(),
-  locale: textOrNoneFlag('ZONE', 'Time zone of --hours, such as Europe/Berlin'),
+  locale: Flags.custom<string>({
+    ...emptyMeansNotGiven,
+    helpValue: 'ZONE',
+    summary: 'Time zone of --hours, such as Europe/Berlin',
+    parse: findTimeZone,
+  })(),
 }
 export type UserFlags = FlagValues<typeof userFlags>
 
@@ -121,7 +126,7 @@ export function applyUserFlags(limits: UserLimits, flags: UserFlags, isRole = fa
   if (connection) limits.allowed_connection_types = connection.map((name) => CONNECTIONS[name]!)
   if (address) limits.src = address.map(checkNetwork)
   if (hours) limits.times = hours
-  if (locale !== undefined) limits.times_location = normalizeTimeZone(locale)
+  if (locale !== undefined) limits.times_location = locale
 }
 
 export function applyPermissionFlags(
@@ -257,18 +262,15 @@ function checkNetwork(text: string): string {
 }
 
 /**
- * Corrects the case of a time zone, because servers are case-sensitive. They do not support offsets
- * such as +01:00.
+ * The name of a zone in the IANA database, in its exact case. Servers know no others, while `Intl`
+ * also takes `PST` and `+01:00`.
  */
-function normalizeTimeZone(name: string): string {
-  try {
-    const canonical = new Intl.DateTimeFormat('en', {timeZone: name}).resolvedOptions().timeZone
-    if (canonical.toLowerCase() === name.toLowerCase()) return canonical
-    // For an alias, Intl returns another name, so only the case of the first letter is checked.
-    if (/^[A-Z]/.test(name)) return name
-  } catch {}
+async function findTimeZone(text: string): Promise<string> {
+  const {default: tzdata} = await import('tzdata', {with: {type: 'json'}})
+  const name = Object.keys(tzdata.zones).find((zone) => zone.toLowerCase() === text.toLowerCase())
+  if (name) return name
   throw new UsageError(
-    `--locale: ${quote(name)} is not a time zone`,
+    `--locale: ${quote(text)} is not a time zone`,
     'use a name such as Europe/Berlin',
   )
 }
