@@ -1,12 +1,13 @@
 import {cpSync, rmSync} from 'node:fs'
 import {expect, test} from 'vitest'
 import {startOperator} from '#support/fixtures/auth-operator.ts'
-import {place} from '#support/fixtures/auth-store.ts'
+import {place, readServerConfig} from '#support/fixtures/auth-store.ts'
 import {nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const QUIET = {code: 0, stderr: ''}
 
-test("warns that it undoes a colleague's edit, and asks in a terminal", async () => {
+test("warns that it undoes a colleague's edit, and needs a yes", async () => {
   const {home, run, push} = await startOperator()
   const old = place()
   cpSync(home, old.home, {recursive: true})
@@ -21,7 +22,8 @@ test("warns that it undoes a colleague's edit, and asks in a terminal", async ()
   asking.write('n\r')
   expect(await asking.done).toMatchObject({code: 1})
 
-  const {code, stderr} = await nats(push('APP'), old.options)
+  await old.fails(push('APP'), 2, 'pass --force')
+  const {code, stderr} = await nats(push('APP --force'), old.options)
   expect({code, stderr}).toEqual({code: 0, stderr: expect.stringContaining(undone)})
   expect(stderr).toContain('the push changes limits.conn: -1 → 50')
 })
@@ -59,6 +61,34 @@ test('refuses after the files of the store went back to an earlier version', asy
   cpSync(`${home}/earlier`, file('stores'), {recursive: true})
   await run('auth account edit APP --tags b')
   await nats.fails(push('APP'), 8, 'would undo the revocation of user app', options)
+})
+
+test('reads the version of a memory resolver, and applies the same rules', async () => {
+  const {home, run} = place()
+  await run(
+    'auth init O',
+    'auth user credential sys.creds sys SYSTEM',
+    'auth user credential app.creds app APP',
+  )
+  const config = readServerConfig(home, 'O').replace(/resolver: \{[^}]*\}/, 'resolver: MEMORY')
+  const server = `--no-context --server ${(await startServer({config})).url}`
+  const sys = `${server} --creds sys.creds`
+  const old = place()
+  cpSync(home, old.home, {recursive: true})
+
+  // The server loads an account when its first user connects.
+  await run(`rtt 1 ${server} --creds app.creds`, 'auth account edit APP --connections 5')
+  await run(`auth account push APP ${sys}`)
+  await old.run('auth account edit APP --subscriptions 50')
+  await old.fails(`auth account push APP ${sys}`, 2, 'pass --force')
+
+  await run('auth account edit APP --revoke app', `auth account push APP ${sys}`)
+  const {stderr} = await old.fails(`auth account push APP --force ${sys}`, 8, 'would undo')
+  const [, pull] = /`nats (auth account pull .*?)`/.exec(stderr)!
+  await old.run(`${pull} --force ${sys}`, 'auth account edit APP --subscriptions 50')
+  const pushed = await nats(`auth account push APP ${sys} --json`, old.options)
+  expect(JSON.parse(pushed.stdout)).toMatchObject({kept: false, servers: [{ok: true}]})
+  await old.fails(`rtt 1 ${server} --creds app.creds`, 4, 'Authorization Violation')
 })
 
 test('fails for a signing key that the servers do not trust', async () => {

@@ -10,13 +10,13 @@ import {describeDifferences} from '#topics/auth/differences.ts'
 import {ResolverCommand} from '#topics/auth/resolver/command.ts'
 import {findLostStreams} from '#topics/auth/resolver/lost-streams.ts'
 import {
+  chooseQuestionKind,
   describePushChanges,
   describeTakenBack,
   findTrustedKeys,
   isNewer,
   listDistrusting,
   listUnreviewedKeys,
-  mayUndoChanges,
 } from '#topics/auth/resolver/push-review.ts'
 import {
   type Audience,
@@ -50,7 +50,7 @@ export default class AuthAccountPush extends ResolverCommand {
   readonly impact = 'writes'
   static override summary = 'Push an account to the servers'
   static override description =
-    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Needs a confirmation to overwrite a newer version, or if the new limits delete or hide streams. It signs the account again if the servers require that. If the account was not edited here from the version on the servers, it shows what it replaces, needs a confirmation to add a signing key, and refuses to drop a revocation (8). The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
+    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Needs a confirmation to overwrite a newer version, or if the new limits delete or hide streams. It signs the account again if the servers require that. If the account was not edited here from the version on the servers, it shows what it replaces, needs a confirmation for an edit of another version or to add a signing key, and refuses to drop a revocation (8). The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
   static override examples = examples('SHOP --context ACME-sys', '--all --force --context ACME-sys')
   static override args = {account: accountArg}
   static override flags = {
@@ -158,11 +158,11 @@ export default class AuthAccountPush extends ResolverCommand {
       const question = `Add ${counted(keys.length, 'signing key')} to the servers' version of account ${account.name}?`
       return this.changes.confirm(question, flags)
     }
-    if (warnings.length === 0 || !mayUndoChanges(account, serverVersion)) return false
+    const kind = warnings.length > 0 && chooseQuestionKind(account, serverVersion)
+    if (!kind) return false
 
-    // A script is only warned: its own changes look the same if nsc or git brought them.
     const question = `Replace the servers' version of account ${account.name}?`
-    return this.changes.confirm(question, flags, {kind: 'optional'})
+    return this.changes.confirm(question, flags, {kind})
   }
 
   /** Shows how accounts differ on the servers. Unless it is a dry run, it asks and pushes them. */

@@ -1,5 +1,6 @@
 import {isDenied} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
+import {needsYesForSideEffects} from '#core/output/prompt/questions.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
@@ -10,7 +11,13 @@ import {shownTime} from '../show/render.ts'
 import {descendsFrom, isEditedHere} from '../store/lineage.ts'
 import {listSigningKeys} from '../store/select.ts'
 import type {Account} from '../store/store.ts'
-import {getIssueTime, type ResolvedAccount, type Update, type VersionOnServers} from './resolver.ts'
+import {
+  getIssueTime,
+  type ResolvedAccount,
+  suggestPull,
+  type Update,
+  type VersionOnServers,
+} from './resolver.ts'
 
 // Compares an account in the store with its version on the servers, to say what a push does.
 // Servers do not say that themselves: before 2.15.4 they store any version, signed by any key.
@@ -43,7 +50,7 @@ export function describeTakenBack(account: Account, onServers: ResolvedAccount):
   }
 
   const before = {...account, ...onServers}
-  const pull = shellLine`nats auth account pull ${account.name} --save`
+  const pull = suggestPull(account, onServers)
   return [
     `the push replaces a different version of account ${account.name} on the servers; if that has changes to keep, start from it: ${pull}`,
     ...listGains(account, onServers),
@@ -54,11 +61,14 @@ export function describeTakenBack(account: Account, onServers: ResolvedAccount):
 }
 
 /**
- * Whether a terminal asks about those warnings. Deployment scripts push versions that came from nsc
- * or git, so there is no question if such a version grants no new access.
+ * Whether those warnings need a yes: always after an edit here, because it began with an outdated
+ * version. Deployment scripts push versions that came from nsc or git. For these, only a terminal
+ * asks, and only if they grant new access.
  */
-export const mayUndoChanges = (account: Account, onServers: ResolvedAccount): boolean =>
-  isEditedHere(account) || listGains(account, onServers).length > 0
+export function chooseQuestionKind(account: Account, onServers: ResolvedAccount) {
+  if (isEditedHere(account)) return needsYesForSideEffects() ? 'required' : 'optional'
+  return listGains(account, onServers).length > 0 ? 'optional' : undefined
+}
 
 /** The keys that a push adds, if the account was not edited here from the servers' version. */
 export function listUnreviewedKeys(account: Account, onServers: ResolvedAccount): string[] {

@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {isObject, tryJson} from '#core/base/json.ts'
-import {quote} from '#core/base/text.ts'
+import {quote, shellLine} from '#core/base/text.ts'
 import {IncompleteAnswer, MIN_SILENCE_MS, Requester} from '#core/message/requester.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {collectAnswers, noSystemAccount, type Servers} from '#core/system-api/servers.ts'
@@ -140,9 +140,17 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
   })
 }
 
-export type ResolvedAccount = {jwt: string; claims: Claims<AccountClaims>}
+export type ResolvedAccount = {
+  jwt: string
+  claims: Claims<AccountClaims>
+  /** The servers use this version, but none of them stores accounts. */
+  isInMemory?: true
+}
 
-/** An account on the servers: undefined if they lack it, `memory` if no server stores accounts. */
+/**
+ * An account on the servers: undefined if they lack it. `memory` means that no server stores
+ * accounts, and that none has shown this one.
+ */
 export type VersionOnServers = ResolvedAccount | undefined | 'memory'
 
 /** In seconds; 0 without a version. */
@@ -156,24 +164,42 @@ export async function lookUp(audience: Audience, key: string): Promise<VersionOn
     '',
     'first',
   )
-  if (!responses) return 'memory'
+  if (!responses) return (await listVersionsInUse(audience, key))[0] ?? 'memory'
   const jwt = responses.find(Boolean)
   return jwt ? readJwt<AccountClaims>(jwt, `account ${key}`, 'account') : undefined
 }
 
 /**
  * The versions of an account on all servers, the newest first. They differ if a server has missed a
- * push. The list is empty if no server stores the account, or the user may not read it.
+ * push. The list is empty if no server has the account, or the user may not read it.
  */
 export async function listVersions(audience: Audience, key: string): Promise<ResolvedAccount[]> {
   const asking = requestFromServers(audience, `$SYS.REQ.ACCOUNT.${key}.CLAIMS.LOOKUP`, '', 'some')
-  const responses = await asking.catch((error) => {
-    if (!isDenied(error)) throw error
-  })
-  return [...new Set(responses?.filter(Boolean))]
+  const responses = await asking.catch(noneIfDenied)
+  return responses ? toVersions(responses, key) : listVersionsInUse(audience, key)
+}
+
+/** A memory resolver has no request for accounts, but a server shows those that it has loaded. */
+async function listVersionsInUse(audience: Audience, key: string): Promise<ResolvedAccount[]> {
+  const asking = requestFromServers(audience, `$SYS.REQ.ACCOUNT.${key}.INFO`, '', 'some')
+  const responses = (await asking.catch(noneIfDenied)) ?? []
+  const jwts = responses.map((text) => fitToModel(tryJson(text), {data: {jwt: ''}}).data.jwt)
+  return toVersions(jwts, key).map((version) => ({...version, isInMemory: true}))
+}
+
+function noneIfDenied(error: Error): string[] {
+  if (isDenied(error)) return []
+  throw error
+}
+
+const toVersions = (jwts: string[], key: string): ResolvedAccount[] =>
+  [...new Set(jwts.filter(Boolean))]
     .map((jwt) => readJwt<AccountClaims>(jwt, `account ${key}`))
     .sort((a, b) => getIssueTime(b) - getIssueTime(a))
-}
+
+/** The command that saves a version in the store. A memory resolver finds no account by its name. */
+export const suggestPull = ({name, claims}: Account, {isInMemory}: ResolvedAccount): string =>
+  shellLine`nats auth account pull ${isInMemory ? claims.sub : name} --save`
 
 /** The time (s) of the newest version of an account on any server; 0 if none is known. */
 export const findLatestIssue = async (audience: Audience, key: string): Promise<number> =>

@@ -5,7 +5,7 @@ import {shellLine} from '#core/base/text.ts'
 import {describeRevocations, listDroppedRevocations} from '../access/revocations.ts'
 import {descendsFrom} from '../store/lineage.ts'
 import type {Account} from '../store/store.ts'
-import {type Audience, listVersions} from './resolver.ts'
+import {type Audience, listVersions, suggestPull} from './resolver.ts'
 
 /** @throws CliError (8) if a push would drop a revocation that was not removed by an edit here */
 export async function refuseDroppedRevocations(audience: Audience, account: Account) {
@@ -16,7 +16,7 @@ export async function refuseDroppedRevocations(audience: Audience, account: Acco
   if (dropped.length === 0) return
 
   const {name} = account
-  const pull = shellLine`nats auth account pull ${name} --save`
+  const pull = suggestPull(account, newest)
   const lift = shellLine`nats auth account edit ${name} --rm-revocation USER`
   throw new CliError(
     `the push would undo ${describeRevocations(account, dropped)} in account ${name}; nothing was sent`,
@@ -46,7 +46,7 @@ export async function checkRevocationsArrived(
     `after the push, a server lacks ${describeRevocations(account, [...new Set(missing)])} in account ${name}`,
     {
       result,
-      hint: `somebody else may have pushed it too; run \`${shellLine`nats auth account pull ${name} --save`}\`, which keeps the revocation, and push again`,
+      hint: `somebody else may have pushed it too; run \`${suggestPull(account, versions[0]!)}\`, which keeps the revocation, and push again`,
     },
   )
 }

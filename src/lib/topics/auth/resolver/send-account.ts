@@ -29,7 +29,7 @@ export type Target = Audience & {
 
 type SendFlags = {all?: boolean; show?: boolean; force?: boolean}
 
-/** Instead of a version, `lookUp` returns this if no server has a resolver that stores accounts. */
+/** `lookUp` returns this if no server stores accounts, and none has shown the account. */
 export const NO_STORING_RESOLVER = 'memory'
 
 /** Prints the answer of each server. A refusal is returned, and not thrown. */
@@ -51,7 +51,7 @@ export async function pushAndReport(
     `\nSuccess ${updates.length - failed.length} Failed ${failed.length} Expected ${target.names.length}`,
   )
 
-  const kept = serverVersion !== NO_STORING_RESOLVER
+  const kept = serverVersion !== NO_STORING_RESOLVER && !serverVersion?.isInMemory
   if (!kept) {
     target.reporter.inform(
       'no server has a resolver that stores accounts: after a restart, only the accounts in resolver_preload remain',
