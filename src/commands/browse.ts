@@ -7,8 +7,7 @@ import {type DecodeFlags, decodeFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
 import {closeConnection} from '#core/connection/connect.ts'
 import {findContext} from '#core/connection/context-store/store.ts'
-import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
-import {findSystemContext, withLoginOf} from '#core/connection/settings/partner.ts'
+import {findSystemLogin} from '#core/connection/login/system-login.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {examples, readOnly} from '#core/flags/flags.ts'
 import {createApi} from '#core/jetstream/api/api.ts'
@@ -141,9 +140,9 @@ export default class Browse extends NatsCommand {
 
     // Each refresh would repeat a refused request.
     const api = createApi(nc, settings).with({need: 'ifPermitted'})
-    const servers = this.serversOf(settings, new LiveServers(nc, api.timeout))
-    const hasSystemLogin = Boolean(findSystemContext(settings) ?? withLocalSystemLogin(settings))
-    const outage = new OutageSummary(hasSystemLogin ? servers : undefined)
+    const login = findSystemLogin(settings, {despiteOwnLogin: true})
+    const servers = login ? this.serversOf(login.settings) : new LiveServers(nc, api.timeout)
+    const outage = new OutageSummary(login && servers)
     return {
       outage,
       sections: [
@@ -182,24 +181,23 @@ export default class Browse extends NatsCommand {
       context === undefined ? this.globals : {timeout, colors, context, 'minimal-requests': minimal}
     const isNamed = given.context !== undefined || process.env.NATS_CONTEXT
     const selected = settings.context ? ['--context', settings.context] : ['--no-context']
-    const flags = [...globalWords(given), ...(isNamed ? [] : selected)]
     return new Shell({
       program: this.wholeProgram,
-      flags,
+      flags: [...globalWords(given), ...(isNamed ? [] : selected)],
+      choice:
+        context === undefined
+          ? this.connections.choice
+          : {context: findContext(context), ignored: [], inherited: {}},
       hasFixedSettings: true,
       reporter: this.reporter,
     })
   }
 
-  /** The servers as a user of the system account sees them, if there is a context for it. */
-  private serversOf(settings: Settings, ownLoginServers: Servers): Servers {
+  /** The servers as a user of the system account sees them. It connects on first use. */
+  private serversOf(settings: Settings): Servers {
     let system: Promise<Servers> | undefined
     const connect = async () => {
-      const context = findSystemContext(settings)
-      const login =
-        context === undefined ? withLocalSystemLogin(settings) : withLoginOf(context, settings)
-      if (!login) return ownLoginServers
-      const nc = await this.connections.open(login)
+      const nc = await this.connections.open(settings)
       this.shownConnections.push(nc)
       return new LiveServers(nc, settings.timeout.value)
     }

@@ -45,6 +45,7 @@ export default class ShellCommand extends NatsCommand {
     const shell = new Shell({
       program: this.wholeProgram,
       flags: globalWords(this.globals),
+      choice: this.connections.choice,
       // The script is read from stdin, which commands must not read.
       openCommandInput:
         flags.file === undefined && !isInteractive ? () => Readable.from([]) : undefined,

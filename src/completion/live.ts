@@ -3,14 +3,15 @@ import {readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {parsePlainJson} from '#core/base/json.ts'
 import {waitAtMost} from '#core/base/timer.ts'
+import {completeSettings} from '#core/connection/complete-settings.ts'
 import {closeConnection, openConnection} from '#core/connection/connect.ts'
-import {contextInUse} from '#core/connection/context-store/store.ts'
-import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
 import {listPasswordManagerSettings} from '#core/connection/login/secrets.ts'
+import {findSystemLogin} from '#core/connection/login/system-login.ts'
+import {chooseForLine, variablesOf} from '#core/connection/parent.ts'
 import {
+  type NamedContext,
   resolveSettings,
   type Settings,
-  withServersOfNsc,
 } from '#core/connection/settings/settings.ts'
 import {createApi, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
@@ -66,7 +67,8 @@ const SYSTEM_KINDS: LiveKind[] = ['member', 'cluster', 'account']
 export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promise<string[]> {
   const options = Object.entries(given).filter(([name]) => name.startsWith('--'))
   const flags = Object.fromEntries(options.map(([name, values]) => [name.slice(2), values.at(-1)]))
-  const settings = resolveSettings(flags, process.env, contextInUse(flags))
+  const choice = chooseForLine(flags)
+  const settings = resolveSettings(choice.flags, variablesOf(choice), choice.context)
   const givenNames = readGivenNames(word, given)
   const file = cacheFile([settings, kind, givenNames])
   const cached = readCache(file)
@@ -80,7 +82,7 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   const found = new Set<string>()
   const isComplete = await waitAtMost(
     hasCachedMatch ? CACHED_WAIT_MS : MAX_WAIT_MS,
-    requestNames(settings, kind, givenNames, found).catch(() => false),
+    requestNames(settings, choice.context, kind, givenNames, found).catch(() => false),
   )
   const names = [...found].filter(Boolean)
   if (isComplete) writeCache(file, names)
@@ -111,6 +113,7 @@ function readGivenNames(word: string, given: GivenWords) {
  */
 async function requestNames(
   settings: Settings,
+  context: NamedContext | undefined,
   kind: LiveKind,
   givenNames: GivenNames,
   found: Set<string>,
@@ -119,8 +122,9 @@ async function requestNames(
   if (listPasswordManagerSettings(settings).length > 0) return false
 
   const timeout = {...settings.timeout, value: MAX_WAIT_MS}
-  const resolved = await withServersOfNsc({...settings, timeout})
-  const system = SYSTEM_KINDS.includes(kind) ? withLocalSystemLogin(resolved) : undefined
+  const resolved = await completeSettings({...settings, timeout}, context)
+  const login = SYSTEM_KINDS.includes(kind) ? findSystemLogin(resolved) : undefined
+  const system = login?.from === 'context' ? undefined : login?.settings
   const connection = await openConnection(system ?? resolved, {reporter: SILENT})
   try {
     await lists[kind](createApi(connection, resolved), givenNames, (name) => void found.add(name))

@@ -138,7 +138,7 @@ describe('credentials of a context', () => {
     expect(await code(['--context', 'bad'], bad(), {env: {NATS_PASSWORD: 'pass'}})).toBe(0)
     expect(await code(['--context', 'bad', '--user', 'user', '--password', 'pass'], bad())).toBe(0)
     const env = {NATS_CONTEXT: 'plain', NATS_USER: 'other', NATS_PASSWORD: 'no'}
-    expect(await code([], plain(), {env})).toBe(4)
+    expect(await code([], plain(), {env})).toBe(2)
   })
 
   test('are kept for another server', async () => {

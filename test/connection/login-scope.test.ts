@@ -3,6 +3,7 @@ import {randomUUID} from 'node:crypto'
 import {writeFileSync} from 'node:fs'
 import type {Socket} from 'node:net'
 import {join} from 'node:path'
+import {createUser} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
 import {emptyContext} from '#core/connection/context-store/context.ts'
 import {resolveSettings} from '#core/connection/settings/settings.ts'
@@ -17,6 +18,12 @@ const SECRET = randomUUID()
 const NOTICE = 'Connecting without the login of context "prod"'
 const encode = (part: object) => Buffer.from(JSON.stringify(part)).toString('base64url')
 const BEARER = `${encode({alg: 'ed25519-nkey'})}.${encode({sub: 'U'})}.${'s'.repeat(86)}`
+
+const SEED = new TextDecoder().decode(createUser().getSeed())
+const toJwt = (nats: object) => BEARER.replace(/\..*\./, `.${encode({sub: 'U', nats})}.`)
+const BEARER_WITH_SEED = toJwt({bearer_token: true})
+const CREDS = join(temporaryFolder(), 'web.creds')
+writeFileSync(CREDS, `${BEARER_WITH_SEED}\n${SEED}\n`)
 
 const open = await startServer({jetstream: true})
 
@@ -51,6 +58,10 @@ describe('a context that is only selected', async () => {
     ['password', PASSWORD, SECRET],
     ['token', `--token ${SECRET}`, SECRET],
     ['bearer JWT', `--jwt ${BEARER}`, BEARER],
+    ['bearer JWT beside a seed', `--jwt ${BEARER_WITH_SEED} --seed ${SEED}`, BEARER_WITH_SEED],
+    ['credentials of a bearer', `--creds ${CREDS}`, BEARER_WITH_SEED],
+    ['credentials at a file: URL', `--creds file://${CREDS}`, BEARER_WITH_SEED],
+    ['embedded credentials', `--creds ${CREDS} --embed`, BEARER_WITH_SEED],
   ])('keeps its %s from another host', async (_, login, secret) => {
     const run = await select(`${FAR} ${login}`)
     const {url, sent} = await record(open)
@@ -62,6 +73,27 @@ describe('a context that is only selected', async () => {
     }
     expect(sent()).not.toContain(secret)
   })
+
+  test('sends a JWT that needs a signature', async () => {
+    const run = await select(`${FAR} --jwt ${toJwt({})} --seed ${SEED}`)
+    const {url, sent} = await record(open)
+    expect((await run(`pub a b --server ${url}`)).stderr).not.toContain(NOTICE)
+    expect(sent()).toContain(toJwt({}))
+  })
+
+  test.each(['stream ls', 'stream ls --user app', 'server check connection'])(
+    'says how to send it if the server refuses `%s`',
+    async (line) => {
+      const {url} = await startServer({
+        jetstream: true,
+        config: `authorization {user: app, password: "${SECRET}"}`,
+      })
+      const {stdout, stderr} = await run(`${line} --server ${url}`)
+      const [, flags] = /not sent: .*to send it, use (.*?)\)/.exec(stdout + stderr)!
+      expect(flags).toBe(`--context prod --server ${url}`)
+      expect((await run(`${line} ${flags}`)).stdout).not.toContain('Violation')
+    },
+  )
 
   test('keeps it in a shell, a program, a plugin, a benchmark and completion', async () => {
     const {url, sent} = await record(open)
@@ -85,8 +117,11 @@ describe('a context that is only selected', async () => {
   test("keeps it from another host that a worker's program names", async () => {
     const {url, sent} = await record(open)
     const context = {...emptyContext, url: 'prod.invalid', user: 'app', password: SECRET}
-    const saved = {name: 'prod', path: '', context, isOnlySelected: true} as const
-    const env = await exportSettings(resolveSettings({}, {}, saved), saved)
+    const saved = {name: 'prod', path: '/prod.json', context, isOnlySelected: true} as const
+    const env = await exportSettings(resolveSettings({}, {}, saved), {
+      context: saved,
+      inherited: {},
+    })
     expect(env.NATS_PASSWORD).toBe(SECRET)
     expect((await run(`pub a b --server ${url}`, {env})).stderr).toContain(NOTICE)
     expect(sent()).not.toContain(SECRET)
@@ -108,9 +143,11 @@ describe('a context that is only selected', async () => {
     expect(sent()).toContain(SECRET)
   })
 
-  test('sends it after a shell has named the context', async () => {
+  test('sends it in a shell only for a line that names the context', async () => {
     const {url, sent} = await record(open)
     await run('shell', {stdin: `use prod\npub a b --server ${url}\n`})
+    expect(sent()).not.toContain(SECRET)
+    await run('shell', {stdin: `use prod\npub a b --server ${url} --context prod\n`})
     expect(sent()).toContain(SECRET)
   })
 

@@ -16,7 +16,7 @@ import type {AddressInfo} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {parse} from 'yaml'
-import {KEPT_CONTEXT_VARIABLE} from '#core/connection/context-store/store.ts'
+import {PARENT_VARIABLE} from '#core/connection/parent.ts'
 import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
 import {atEnd, temporaryFolder} from '#support/lifetime.ts'
 import {ROOT} from '#support/program/build.ts'
@@ -127,10 +127,7 @@ test('install.sh keeps every other program that has its name, and replaces only 
 
   const replaced = `Installed nats 1.1.0 as ${path}, in place of the earlier installation.\n`
   expect((await run()).stdout).toBe(replaced)
-  writeFileSync(
-    path,
-    `\0another version of this program, which contains ${KEPT_CONTEXT_VARIABLE}\0`,
-  )
+  writeFileSync(path, `\0another version of this program, which contains ${PARENT_VARIABLE}\0`)
   expect((await run()).stdout).toBe(replaced)
 
   writeFileSync(path, 'a newer Go client')

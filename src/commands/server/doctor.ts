@@ -1,13 +1,8 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
 import {Exit, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
-import {
-  findAccountContext,
-  findSystemContext,
-  hasOwnLogin,
-  withLoginOf,
-} from '#core/connection/settings/partner.ts'
+import {findSystemLogin} from '#core/connection/login/system-login.ts'
+import {findAccountContext, withLoginOf} from '#core/connection/settings/partner.ts'
 import {durationFlag, examples, Flags, numberFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {createApi} from '#core/jetstream/api/api.ts'
 import {sourceFlags} from '#core/system-api/flags.ts'
@@ -159,9 +154,8 @@ export default class ServerDoctor extends NatsCommand {
    */
   private async findOtherContexts(): Promise<OtherContexts> {
     const settings = await this.settings()
-    // A login that is given for this command is meant to be used.
-    const system = hasOwnLogin(settings) ? undefined : findSystemContext(settings)
-    if (system !== undefined) return {system}
+    const login = findSystemLogin(settings)
+    if (login?.from === 'context') return {system: login.context}
 
     const account = findAccountContext(settings)
     if (account !== undefined) return {account}
@@ -182,11 +176,8 @@ export default class ServerDoctor extends NatsCommand {
     const settings = otherContexts.account
       ? withLoginOf(otherContexts.account, currentSettings)
       : currentSettings
-    // Without a pair of contexts, the current login is that of the system account. The exception is
-    // a server of `server run` or `server exec`, for which the system login is found separately.
-    if (!otherContexts.system && !otherContexts.account && !withLocalSystemLogin(settings)) {
-      return undefined
-    }
+    // Without a second login, the current one is that of the system account.
+    if (!otherContexts.account && !findSystemLogin(settings)) return undefined
     return readOwnAccount(system, async () =>
       createApi(await this.connections.open(settings), settings),
     )

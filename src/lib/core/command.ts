@@ -32,6 +32,7 @@ import type {Contradictions} from '#core/flags/usage.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {closeQueues} from '#core/os/pipe-queue.ts'
 import {Interruption} from '#core/os/signals.ts'
+import {usePromptTarget} from '#core/output/prompt/questions.ts'
 import {type Notice, Reporter} from '#core/output/reporter.ts'
 import {styled, type Text, useColorScheme} from '#core/output/sanitize.ts'
 import {
@@ -96,6 +97,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Undefined for a plugin, and if oclif or another program has started the command. */
   protected program?: RunningProgram
   protected globals: GlobalFlags = {}
+  /** The same, without the connection flags of a shell. */
+  private lineFlags: GlobalFlags = {}
   /** The flags and arguments as they were typed. */
   protected tokens: Token[] = []
   /**
@@ -255,14 +258,14 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     useColorScheme(
       () => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme,
     )
-    return parsed as Interfaces.ParserOutput<Loose, Loose, Loose>
+    return {...parsed, flags: this.globals} as Interfaces.ParserOutput<Loose, Loose, Loose>
   }
 
   private useFlags(flags: GlobalFlags): void {
     const impact = resolveImpact(this, flags)
     const name = `nats ${this.ctor.id.replaceAll(':', ' ')}`
     const verb = impact === 'writes' ? 'change' : 'delete'
-    this.globals = flags
+    this.lineFlags = flags
     this.connections = new Connections(flags, {
       version: this.config.version,
       events: {
@@ -276,6 +279,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       readOnlyRefusal: impact === 'reads' ? undefined : `\`${name}\` can ${verb} data`,
       explainsSettings: this.explainsSettings,
     })
+    this.globals = this.connections.flags
+    usePromptTarget(() => this.connections.target)
   }
 
   /** @throws UsageError if the file is `-`, and stdout is needed for JSON */
@@ -289,7 +294,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** Uses a context named by an argument, like --context. */
   protected useContext(name: string): void {
-    this.useFlags({...this.globals, context: name, 'no-context': false})
+    this.useFlags({...this.lineFlags, context: name, 'no-context': false})
   }
 
   /**

@@ -20,12 +20,18 @@ export type RunningProgram = {
 export type ShellSession = ConnectionPool & {
   /** The words that it puts in front of each command line. */
   readonly flags: string[]
-  /** Runs a command line in its own process. */
-  runApart(argv: string[]): Promise<number>
+  /** Runs a line with the command `id` in its own process. */
+  runApart(id: string, argv: string[]): Promise<number>
 }
 
 /** The variable with `ShellSession.flags` as JSON, for the commands of a line with a pipe. */
 export const SHELL_FLAGS = 'NATS_SHELL_FLAGS'
+
+/**
+ * The variable with the arguments of `runApart`, encoded as in URLs, because all users can read the
+ * arguments of a process.
+ */
+export const SHELL_ARGUMENTS = 'NATS_SHELL_ARGUMENTS'
 
 export type Topic = {
   id?: string

@@ -409,7 +409,7 @@ describe('apply', () => {
       'a.yaml:1:10: this file is for the context "prod", but "test" is in use',
       env,
     )
-    await fails('apply -f a.yaml --yes', 2, 'no context selects the server', {
+    await fails('apply -f a.yaml --yes', 2, 'NATS_CONTEXT prod and NATS_URL disagree', {
       ...env,
       NATS_CONTEXT: 'prod',
       NATS_URL: other,

@@ -22,7 +22,7 @@ test.each([
   ['NATS_URL', 'pair'],
   ['NATS_URL', 'in-url'],
 ] as const)(
-  '%s with another login than the context %s is refused beside --context, and else gets a warning',
+  '%s with another login than the context %s is refused, except with NATS_COMPAT=go',
   async (name, context) => {
     const logIn = (user: string, flags: string, env = {}) =>
       nats(`request $SYS.REQ.USER.INFO x --raw ${flags}`, {
@@ -36,13 +36,12 @@ test.each([
     expect(refused.stderr).toContain(`${flag} and ${name} disagree`)
     expect(await logIn('app', flag)).toMatchObject({code: 0, stderr: ''})
 
-    for (const other of [
-      await logIn('sys', '', {NATS_CONTEXT: context}),
-      await logIn('sys', flag, {NATS_COMPAT: 'go'}),
-    ]) {
-      expect(other.stdout).toContain('"user":"sys"')
-      expect(other.stderr).toContain(`${name} takes precedence over context "${context}"`)
-    }
+    const byVariable = await logIn('sys', '', {NATS_CONTEXT: context})
+    expect(byVariable).toMatchObject({code: 2, stdout: ''})
+
+    const other = await logIn('sys', flag, {NATS_COMPAT: 'go'})
+    expect(other.stdout).toContain('"user":"sys"')
+    expect(other.stderr).toContain(`${name} takes precedence over context "${context}"`)
   },
 )
 
@@ -53,10 +52,20 @@ test.each(['NATS_USER', 'NATS_URL'] as const)('both ways out work for %s', async
   const options = {home, env: VARIABLES[name]('sys')}
   const line = "nats request '$SYS.REQ.USER.INFO' x --raw --context pair"
   const {stderr} = await nats.shell(line, options)
-  const [, variables, flag] = /unset (.*); to use the variable, add (.*)/.exec(stderr)!
-  const unset = await nats.shell(`unset ${variables!.replace(' and', '')}; ${line}`, options)
-  expect(unset.stdout).toContain('"user":"app"')
+  const advice = /(unset .*), or begin with `(.*)`; to use the variable, add (.*)/
+  const [, unset, once, flag] = advice.exec(stderr)!
+  for (const start of [`${unset};`, once]) {
+    expect((await nats.shell(`${start} ${line}`, options)).stdout).toContain('"user":"app"')
+  }
   expect((await nats.shell(`${line} ${flag}`, options)).stdout).toContain('"user":"sys"')
+})
+
+test('the refusal names all variables at once, and `use` in a shell', async () => {
+  const env = {...VARIABLES.NATS_USER('sys'), NATS_URL: 'nats://other.invalid'}
+  const hint = 'unset NATS_URL NATS_USER NATS_PASSWORD, or'
+  await nats.fails('rtt --context pair', 2, hint, {home, env})
+  await nats.fails('shell', 2, 'type `use pair`', {home, env, stdin: 'rtt --context pair'})
+  expect((await nats('shell', {home, env, stdin: 'use pair\nrtt 1'})).code).toBe(0)
 })
 
 describe('NATS_URL beside --context', () => {

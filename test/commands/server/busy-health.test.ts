@@ -1,4 +1,5 @@
 import {createServer, get} from 'node:http'
+import type {AddressInfo} from 'node:net'
 import {expect, test} from 'vitest'
 import {atEnd, temporaryFolder} from '#support/lifetime.ts'
 import {splitOperations} from '#support/proxies/operations.ts'
@@ -44,7 +45,7 @@ async function startBusyServer(times: number) {
 
   return {
     '--server': url.replace('://', '://sys:p@'),
-    '--monitor': `127.0.0.1:${web.address().port}`,
+    '--monitor': `127.0.0.1:${(web.address() as AddressInfo).port}`,
     countRequests: () => requests,
   }
 }

@@ -21,7 +21,7 @@ const ACCOUNT = `
  */
 async function add(nats: Nats, line: string, answers: {[question: string]: string} = {}) {
   const running = nats.inTerminal(line, {cols: 200})
-  const lastLine = /^\? (.*)|Equivalent command|error:/m
+  const lastLine = /^\? (?:\[.*?\] )?(.*)|Equivalent command|error:/m
   const listAnswered = (text: string) => plain(text).match(/✔ .*/g) ?? []
   const findNext = (text: string) => lastLine.exec(plain(text).split(/✔ .*/).at(-1)!)
 

@@ -23,9 +23,10 @@ export async function openConnection(
   const prepared = await prepare(settings, events.reporter)
   const servers = shuffled(settings.server.value)
   const open = () => new Session(prepared, events, {servers, ...options}).open()
-  if (!settings.withheldLogin) return open()
+  const {withheldLogin} = settings
+  if (!withheldLogin || withheldLogin.hasOwnLogin) return open()
 
-  const {openWithoutLogin} = await import('./login/withheld.ts')
+  const {openWithoutLogin} = await import('./login/without-login.ts')
   return openWithoutLogin(open, settings, events.reporter)
 }
 

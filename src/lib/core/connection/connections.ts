@@ -5,14 +5,12 @@
 // login becomes the main one, so that a command opens no more connections than it needs.
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {ConnectionEvents} from './connect.ts'
-import {
-  contextInUse,
-  findContext,
-  isContextNamed,
-  type SavedContext,
-} from './context-store/store.ts'
-import type {GivenFlags, Settings} from './settings/settings.ts'
-import type {Variables} from './variables.ts'
+import {findContext, type SavedContext} from './context-store/store.ts'
+import type {LineFlags, Variables} from './inheritance.ts'
+import type {Choice} from './levels.ts'
+import type {SystemLogin} from './login/system-login.ts'
+import {chooseForLine, variablesOf} from './parent.ts'
+import type {Settings} from './settings/settings.ts'
 
 /** Opens and keeps the connections of the commands in a shell. */
 export type ConnectionPool = {
@@ -21,12 +19,7 @@ export type ConnectionPool = {
   release(connection: NatsConnection, isReusable: boolean): Promise<void>
 }
 
-export type ConnectionFlags = GivenFlags & {
-  context?: string
-  'no-context'?: boolean
-  timeout?: string
-  trace?: boolean
-}
+export type ConnectionFlags = LineFlags & {timeout?: string; trace?: boolean}
 
 type Options = {
   /** The version of this program. */
@@ -38,32 +31,28 @@ type Options = {
    * Undefined for a command that only reads.
    */
   readOnlyRefusal?: string
-  /** The command shows the settings, so a variable that contradicts --context is no error. */
+  /** The command shows the settings, so a variable may contradict a named context. */
   explainsSettings?: boolean
 }
 
 const SERVER_AND_LOGIN = ['server', 'creds', 'nkey', 'jwt', 'user', 'token', 'tlscert'] as const
 
-/**
- * The context, or the reason why it cannot be read. The error is thrown only if a command needs the
- * context.
- */
-type ContextRead = {context?: SavedContext; error?: unknown}
-
-function readContext(flags: ConnectionFlags): ContextRead {
+/** With `error`, the context cannot be read. That is thrown only if a command needs the context. */
+function tryToChoose(line: ConnectionFlags): Choice & {error?: unknown} {
   try {
-    return {context: contextInUse(flags)}
+    return chooseForLine(line)
   } catch (error) {
-    return {error}
+    return {flags: line, ignored: [], inherited: {}, error}
   }
 }
 
 /** The settings and connections of a command. Each connection is opened on first use. */
 export class Connections {
-  private readonly flags: ConnectionFlags
+  /** Those of the command line, and those of a shell that apply to it. */
+  readonly flags: ConnectionFlags
   private readonly options: Options
   /** Read at the start, so that the target stays the same while the command waits for input. */
-  private readonly contextRead: ContextRead
+  readonly choice: Choice & {error?: unknown}
   /** All connections, with whether their first attempts are still going on. */
   private readonly opened = new Map<Promise<NatsConnection>, {isPending: boolean}>()
   private ownSettings?: Promise<Settings>
@@ -92,10 +81,10 @@ export class Connections {
    */
   addConnectionFlags = (text: string, _indent: number): string => text
 
-  constructor(flags: ConnectionFlags, options: Options) {
-    this.flags = flags
+  constructor(line: ConnectionFlags, options: Options) {
     this.options = options
-    this.contextRead = readContext(flags)
+    this.choice = tryToChoose(line)
+    this.flags = this.choice.flags
   }
 
   get isUsed(): boolean {
@@ -104,13 +93,13 @@ export class Connections {
 
   /** The context named by a flag or variable, or the selected one. */
   get context(): SavedContext | undefined {
-    if (this.contextRead.error) throw this.contextRead.error
-    return this.contextRead.context
+    if (this.choice.error) throw this.choice.error
+    return this.choice.context
   }
 
   /** The color scheme of the context, if that can be read. */
   get colorScheme(): string {
-    return String(this.contextRead.context?.context.color_scheme ?? '')
+    return String(this.choice.context?.context.color_scheme ?? '')
   }
 
   /** Settings from flags, variables, the context and defaults. */
@@ -121,7 +110,7 @@ export class Connections {
 
   private async resolveOwnSettings(): Promise<Settings> {
     const settings = this.markChanges(
-      await this.resolve(this.flags, process.env, () => this.context),
+      await this.resolve(this.flags, variablesOf(this.choice), () => this.context),
     )
     const isFromVariable = SERVER_AND_LOGIN.some(
       (name) => settings[name]?.source.from === 'environment',
@@ -132,26 +121,32 @@ export class Connections {
 
   /** The settings of the command, for other servers than its own. */
   async settingsForServers(server: Settings['server']): Promise<Settings> {
-    const {withholdLogin} = await import('./settings/settings.ts')
-    return this.markChanges(withholdLogin({...(await this.settings()), server}, this.context))
+    const {completeSettings} = await import('./complete-settings.ts')
+    const settings = {...(await this.settings()), server}
+    return this.markChanges(await completeSettings(settings, this.context))
   }
 
   private markChanges(settings: Settings): Settings {
     if (!settings.withheldLogin || !this.options.readOnlyRefusal) return settings
-    return {...settings, withheldLogin: {changesData: true}}
+    return {...settings, withheldLogin: {...settings.withheldLogin, changesData: true}}
   }
 
-  /** @throws UsageError if a variable and --context disagree on the server or the login */
-  private async checkVariables(settings: Settings, {name, context}: SavedContext): Promise<void> {
+  /** @throws UsageError if a variable of the user and a named context disagree */
+  private async checkVariables(settings: Settings, saved: SavedContext): Promise<void> {
     const {describeOverruled, findOverruled, refuseOverruled} = await import('./overruled.ts')
-    const overruled = findOverruled(settings, context)
+    const {choice, options} = this
+    const overruled = findOverruled(settings, choice)
     if (!overruled) return
-    if (this.flags.context && !this.options.explainsSettings) refuseOverruled(overruled, name)
 
-    const warning = describeOverruled(overruled, name)
-    // A user who has asked for the context by its name is warned at once.
-    if (isContextNamed(this.flags)) this.options.events.reporter.warn(warning)
-    else this.overruledWarning = warning
+    const warning = describeOverruled(overruled, saved.name)
+    if (!choice.namedBy) {
+      this.overruledWarning = warning
+      return
+    }
+
+    const isInShell = options.pool !== undefined
+    if (!options.explainsSettings) refuseOverruled(overruled, choice, {isInShell})
+    options.events.reporter.warn(warning)
   }
 
   /**
@@ -175,14 +170,16 @@ export class Connections {
     env: NodeJS.ProcessEnv,
     context: () => SavedContext | undefined,
   ): Promise<Settings> {
-    const {resolveSettings, withServersOfNsc} = await import('./settings/settings.ts')
-    return withServersOfNsc(resolveSettings(flags, env, context(), this.options.version))
+    const {resolveSettings} = await import('./settings/settings.ts')
+    const {completeSettings} = await import('./complete-settings.ts')
+    const saved = context()
+    return completeSettings(resolveSettings(flags, env, saved, this.options.version), saved)
   }
 
   /** The variables with which a program that the command runs connects in the same way. */
   async exportSettings(): Promise<Variables> {
     const {exportSettings} = await import('./variables.ts')
-    return exportSettings(await this.settings(), this.context)
+    return exportSettings(await this.settings(), this.choice)
   }
 
   /** The connection with the settings of the command. */
@@ -209,14 +206,13 @@ export class Connections {
   }
 
   private async chooseSystemConnection(): Promise<NatsConnection> {
-    const {withLocalSystemLogin} = await import('./login/local-login.ts')
-    const settings = await this.settings()
-    const localSystemSettings = withLocalSystemLogin(settings)
-    if (localSystemSettings) return this.useAsMainIfNone(this.open(localSystemSettings))
-    if (!(await this.findUsableSystemContext())) return this.connect()
+    const login = await this.findSystemLogin()
+    if (!login) return this.connect()
+    if (login.from !== 'context') return this.useAsMainIfNone(this.open(login.settings))
 
     // NAME-sys is used only if the own user is not in the system account.
     const {isSystemUser} = await import('./login/system-user.ts')
+    const settings = await this.settings()
     const ownConnection = this.mainConnection ?? this.open(settings)
     if (await isSystemUser(ownConnection, settings.timeout.value)) {
       return this.useAsMainIfNone(ownConnection)
@@ -229,26 +225,16 @@ export class Connections {
 
   /** Whether NAME-sys or `server run` has a login for requests that the own user may not send. */
   async hasSecondLogin(): Promise<boolean> {
-    const {withRunLogin} = await import('./login/local-login.ts')
-    return Boolean(withRunLogin(await this.settings()) ?? (await this.findUsableSystemContext()))
+    const login = await this.findSystemLogin()
+    return login !== undefined && login.from !== 'server exec'
   }
 
-  /**
-   * The context NAME-sys, if the command may use its login. For a command that changes something,
-   * the name goes to `unusedSystemContext` instead, for a hint.
-   */
-  async findUsableSystemContext(): Promise<string | undefined> {
-    const {findSystemContext, hasOwnLogin} = await import('./settings/partner.ts')
-    const {withLocalSystemLogin} = await import('./login/local-login.ts')
-    const settings = await this.settings()
-    // The login of a flag or variable, or that of a local server, takes precedence.
-    const hasOtherLogin = hasOwnLogin(settings) || withLocalSystemLogin(settings)
-    const name = hasOtherLogin ? undefined : findSystemContext(settings)
-    const onlyReads = !this.options.readOnlyRefusal
-    if (onlyReads) return name
-
-    // A command that changes something never switches to another user by itself.
-    this.unusedSystemContext = name
+  /** A command that changes something never switches to NAME-sys by itself, but gets a hint. */
+  private async findSystemLogin(): Promise<SystemLogin | undefined> {
+    const {findSystemLogin} = await import('./login/system-login.ts')
+    const login = findSystemLogin(await this.settings())
+    if (login?.from !== 'context' || !this.options.readOnlyRefusal) return login
+    this.unusedSystemContext = login.context
     return undefined
   }
 
@@ -262,14 +248,12 @@ export class Connections {
   }
 
   private async loadSecondLogin(): Promise<Settings> {
-    const {withRunLogin} = await import('./login/local-login.ts')
-    const runSettings = withRunLogin(await this.settings())
-    if (runSettings) return runSettings
-
-    const {withLoginOf} = await import('./settings/partner.ts')
-    const name = (await this.findUsableSystemContext())!
-    this.options.events.reporter.inform(`Using the context ${name}, which has the system account`)
-    return withLoginOf(name, await this.settings())
+    const login = (await this.findSystemLogin())!
+    if (login.from === 'context') {
+      const {reporter} = this.options.events
+      reporter.inform(`Using the context ${login.context}, which has the system account`)
+    }
+    return login.settings
   }
 
   private useAsMainIfNone(connection: Promise<NatsConnection>): Promise<NatsConnection> {
@@ -301,7 +285,7 @@ export class Connections {
     const hasFlags = Object.keys(this.flags).some(
       (name) => name in resolved || name === 'no-context',
     )
-    if (hasFlags || this.contextRead.context) await this.loadConnectionFlags()
+    if (hasFlags || this.choice.context) await this.loadConnectionFlags()
 
     // A trace is attached when a connection opens, so it needs a connection of its own.
     if (pool && !events.trace) return pool.connect(resolved, events)

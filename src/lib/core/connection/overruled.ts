@@ -4,12 +4,18 @@
 import {resolve} from 'node:path'
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
-import {formatAddress, isSameHost, type Server} from '#core/wire/server.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import {isWindows} from '#core/os/platform.ts'
+import {formatAddress, isSameAddress, type Server} from '#core/wire/server.ts'
 import type {Context} from './context-store/context.ts'
 import {readExecSession} from './context-store/exec.ts'
+import type {Choice} from './levels.ts'
 import {chooseLogin, chooseLoginMethod, overridesUrl} from './login/auth.ts'
 import {filePath} from './login/location.ts'
 import {isReference} from './login/secrets.ts'
+import {variablesOf} from './parent.ts'
+import {contextSettings} from './settings/context-settings.ts'
+import {LOGIN_SETTINGS} from './settings/partner.ts'
 import {parseUnusedServers} from './settings/servers.ts'
 import {type Settings, textSettings} from './settings/settings.ts'
 
@@ -20,47 +26,80 @@ export type Overruled = {
   used: string
 }
 
-/** What the context does not set cannot be overruled. */
-export function findOverruled(settings: Settings, context: Context): Overruled | undefined {
-  const {server} = settings
-  const savedServers = parseUnusedServers(context.url)
-  const isSaved = (one: Server) =>
-    savedServers.some(({host, port}) => port === one.port && isSameHost(host, one.host))
-  if (server.source.from === 'environment' && context.url !== '' && !server.value.every(isSaved)) {
-    return {variable: 'NATS_URL', used: server.value.map(formatAddress).join(', ')}
-  }
+/**
+ * The first variable of the user that overrules the context. What the context does not set cannot
+ * be overruled.
+ */
+export function findOverruled(settings: Settings, choice: Choice): Overruled | undefined {
+  if (!choice.context) return undefined
 
-  const sendsLogin = () => chooseLogin(settings, server.value[0]!).sent.length > 0
-  if (server.source.from === 'environment' && savedServers[0]?.user && !sendsLogin()) {
+  const {context} = choice.context
+  const savedServers = parseUnusedServers(context.url)
+  const ofLogin = [
+    findVariableOfOtherLogin(settings, context, savedServers),
+    findVariableOfOtherCertificate(settings, context),
+  ].map((variable) => (variable ? {variable, used: 'another login'} : undefined))
+  return [findOtherServer(settings, context, savedServers), ...ofLogin].find(
+    (one) => one && !(one.variable in choice.inherited),
+  )
+}
+
+function findOtherServer(
+  settings: Settings,
+  context: Context,
+  savedServers: Server[],
+): Overruled | undefined {
+  const {source, value: servers} = settings.server
+  if (source.from !== 'environment' || context.url === '') return undefined
+
+  const isSaved = (server: Server) => savedServers.some((one) => isSameAddress(one, server))
+  if (!servers.every(isSaved)) {
+    return {variable: 'NATS_URL', used: servers.map(formatAddress).join(', ')}
+  }
+  if (savedServers[0]?.user && chooseLogin(settings, servers[0]!).sent.length === 0) {
     return {variable: 'NATS_URL', used: 'the server without the login of the context'}
   }
-
-  const variable =
-    findVariableOfOtherLogin(settings, context, savedServers) ??
-    findVariableOfOtherCertificate(settings, context)
-  return variable ? {variable, used: 'another login'} : undefined
+  return undefined
 }
 
 export const describeOverruled = ({variable, used}: Overruled, contextName: string): string =>
   `${variable} takes precedence over context "${contextName}": using ${used}; unset it to use the context`
 
 /**
- * For a context that --context names. Inside `server exec` the variables win, because a test must
- * never be sent to the servers of a context.
+ * For a context that the user has named. Inside `server exec` the variables win, because a test
+ * must never be sent to the servers of a context.
  *
  * @throws UsageError, except there and with NATS_COMPAT=go
  */
-export function refuseOverruled({variable, used}: Overruled, contextName: string): void {
+export function refuseOverruled(
+  {variable, used}: Overruled,
+  choice: Choice,
+  {isInShell}: {isInShell: boolean},
+): void {
   if (followsGoClient() || readExecSession()) return
 
-  const [flag] = Object.entries(textSettings).find(
-    ([, one]) => 'env' in one && one.env === variable,
-  )!
-  const variables = variable === 'NATS_USER' ? 'NATS_USER and NATS_PASSWORD' : variable
+  const {name, context} = choice.context!
+  const variables = [...new Set([variable, ...listLoginVariables(choice, context)])]
+  const once = isWindows ? '' : `, or begin with \`env -u ${variables.join(' -u ')}\``
+  const useContext = isInShell
+    ? `type \`use ${quoteForShell(name)}\``
+    : `unset ${variables.join(' ')}${once}`
+  const flag = contextSettings.find(({env}) => env === variable)!.name
   throw new UsageError(
-    `--context ${contextName} and ${variable} disagree: the variable names ${used}`,
-    `to use the context, unset ${variables}; to use the variable, add --${flag} "$${variable}"`,
+    `${choice.namedBy} ${name} and ${variable} disagree: the variable names ${used}`,
+    `to use the context, ${useContext}; to use the variable, add --${flag} "$${variable}"`,
   )
+}
+
+/** The user's variables with a login. Beside one that disagrees, they are for the same system. */
+function listLoginVariables(choice: Choice, context: Context): string[] {
+  const {flags, inherited} = choice
+  const env = variablesOf(choice)
+  const completesUser = context.user && !context.password && !env.NATS_USER
+  return ([...LOGIN_SETTINGS, 'tlskey'] as const)
+    .filter((name) => !flags[name] && !(name === 'password' && completesUser))
+    .map((name) => textSettings[name].env)
+    .filter((variable) => env[variable] && !(variable in inherited))
 }
 
 /** The variable that the login comes from, if the context has only other logins. */
@@ -82,8 +121,7 @@ function findVariableOfOtherLogin(
     .map(String)
   if (usedLogin?.source.from !== 'environment' || savedLogins.length === 0) return undefined
 
-  // If the context has a reference such as env://NAME, a plugin gets its text in a variable. A
-  // `nats` that the plugin runs must not warn about that, so a reference matches any text.
+  // A reference such as env://NAME is not read here, so it matches any text.
   const isSame = savedLogins.some((one) =>
     key ? isSameFile(one, usedLogin.value) : one === usedLogin.value || isReference(one),
   )

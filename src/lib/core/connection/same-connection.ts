@@ -3,15 +3,12 @@
 import {LOGIN_FLAGS} from '#core/base/errors.ts'
 import {MASK} from '#core/base/secrets.ts'
 import {quoteForShell, shellLine} from '#core/base/text.ts'
-import {
-  contextInUse,
-  isContextNamed,
-  type SavedContext,
-  selectedContextName,
-} from './context-store/store.ts'
+import {selectedContextName} from './context-store/store.ts'
+import type {Choice} from './levels.ts'
 import {chooseLoginMethod} from './login/auth.ts'
 import {LOCATIONS, shownLocation} from './login/location.ts'
 import {isReference} from './login/secrets.ts'
+import {chooseForLine, variablesOf} from './parent.ts'
 import {resolveSettings, type Settings, textSettings} from './settings/settings.ts'
 import {shownAddress} from './settings/shown-urls.ts'
 
@@ -43,25 +40,31 @@ type Given = {[name: string]: unknown}
 export const selectConnectionFlags = (flags: Given): string[] => toArguments(withVariables(flags))
 
 /** Adds flags in place of variables, which may have been set for this command only. */
-export const withVariables = (flags: Given): Given => ({
-  ...flags,
-  context: flags.context || findContextOfVariable(flags),
-  // A password alone would log in without a user, and so possibly to another account.
-  user: flags.user ?? (flags.password ? process.env.NATS_USER : undefined),
-  ...findOverrulingVariables(flags),
-})
-
-/** The variables that are in use, by the names of their flags, if one differs from the context. */
-function findOverrulingVariables(flags: Given): Given {
-  let saved: SavedContext | undefined
+export function withVariables(flags: Given): Given {
+  let choice: Choice
   let settings: Settings
   try {
-    saved = contextInUse(flags)
-    settings = resolveSettings(flags, process.env, saved)
+    choice = chooseForLine(flags)
+    settings = resolveSettings(flags, variablesOf(choice), choice.context)
   } catch {
     // The command cannot connect with these settings.
-    return {}
+    return flags
   }
+
+  const {NATS_CONTEXT: name, NATS_USER: user} = variablesOf(choice)
+  const isOfVariable = choice.namedBy === 'NATS_CONTEXT' && name !== selectedContextName()
+  return {
+    ...flags,
+    context: isOfVariable ? name : flags.context || undefined,
+    // A password alone would log in without a user, and so possibly to another account.
+    user: flags.user ?? (flags.password ? user : undefined),
+    ...findOverrulingVariables(choice, settings),
+  }
+}
+
+/** The variables that are in use, by the names of their flags, if one differs from the context. */
+function findOverrulingVariables(choice: Choice, settings: Settings): Given {
+  const {flags, context: saved} = choice
   if (!saved && !flags['no-context']) return {}
 
   const {pair, key} = chooseLoginMethod(settings)
@@ -75,7 +78,8 @@ function findOverrulingVariables(flags: Given): Given {
   let differs = false
   for (const name of CONNECTION_VARIABLES) {
     const {from, name: variable = ''} = settings[name]?.source ?? {}
-    if (from !== 'environment' || !isUsed(name)) continue
+    // As a flag, the login of a parent's context would go to any server.
+    if (from !== 'environment' || !isUsed(name) || saved?.passedIn?.includes(variable)) continue
     const value = process.env[variable]!
     const isSecret = !isAddress(name) && maskValue(name, value, {password: pair}) !== value
     given[name] = isSecret ? `env://${variable}` : value
@@ -106,15 +110,6 @@ function maskValue(flag: string, value: string, given: Given): string {
   if (isAddress(flag)) return shownAddress(flag, value)
   if (!LOCATIONS.some((name) => name === flag)) return value
   return shownLocation(value, flag === 'jwt' || flag === 'seed')
-}
-
-/**
- * The context that the user has named in NATS_CONTEXT, unless it is the selected one.
- */
-function findContextOfVariable(flags: Given): string | undefined {
-  if (flags['no-context'] || !isContextNamed({})) return undefined
-  const {NATS_CONTEXT: name} = process.env
-  return name === selectedContextName() ? undefined : name
 }
 
 /** The topics and commands that connect to a server, and the aliases that advice uses. */

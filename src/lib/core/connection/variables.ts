@@ -1,40 +1,44 @@
 import {goDuration} from '#core/output/human.ts'
 import {requestUrl, type Server} from '#core/wire/server.ts'
-import {type SavedContext, variablesToKeepContext} from './context-store/store.ts'
+import {emptyContext} from './context-store/context.ts'
+import type {SavedContext} from './context-store/store.ts'
+import {describeAsParent} from './describe-parent.ts'
+import type {Variables} from './inheritance.ts'
+import type {Choice} from './levels.ts'
 import {chooseLogin, chooseLoginMethod} from './login/auth.ts'
 import {withSecretsForProgram} from './login/embed.ts'
-import {type Settings, textSettings} from './settings/settings.ts'
+import {contextSettings} from './settings/context-settings.ts'
+import {type SettingName, type Settings, textSettings} from './settings/settings.ts'
 
 type PlainTextSetting = Exclude<keyof typeof textSettings, 'server' | 'timeout'>
 
-export type Variables = {[name: string]: string | undefined}
-
 /**
  * The variables for a program that may run `nats` itself: `connectionVariables` with the secrets
- * that user, password and token refer to, and the variables that pass on the context.
+ * that user, password and token refer to, and those that describe this command as its parent.
  */
-export async function exportSettings(settings: Settings, saved?: SavedContext): Promise<Variables> {
-  const variables = connectionVariables(await withSecretsForProgram(settings))
-  const overrides = findFlagsWithoutVariable(settings)
-  if (Object.keys(overrides).length === 0) return {...variables, ...variablesToKeepContext(saved)}
-
-  // If there is no saved context, the flags form a context that exists only in the variables.
-  const {name = 'flags', path = '', context} = saved ?? {}
-  const changed = {...saved, name, path, context: {...context, ...overrides}} as SavedContext
-  return {...variables, ...variablesToKeepContext(changed)}
+export async function exportSettings(
+  settings: Settings,
+  {context, inherited}: Pick<Choice, 'context' | 'inherited'>,
+): Promise<Variables> {
+  const env = connectionVariables(await withSecretsForProgram(settings))
+  const findOrigin = (_variable: string, setting: SettingName) => {
+    // A lone NATS_USER is the source of the token.
+    const source = settings[setting]?.source
+    return source ? (inherited[source.name] ?? source.from) : 'default'
+  }
+  const withFlags = addFlagsWithoutVariable(settings, context)
+  return {...env, ...describeAsParent({settings, context: withFlags, env, findOrigin})}
 }
 
-/** Flags such as --js-domain, as fields of a context, which is the only way to pass them on. */
-function findFlagsWithoutVariable(settings: Settings): {[key: string]: unknown} {
-  const fields: {[key: string]: unknown} = {}
-  for (const [flag, declaration] of Object.entries(textSettings)) {
-    const setting = settings[flag as PlainTextSetting]
-    if ('env' in declaration || !('key' in declaration)) continue
-    if (setting?.source.from === 'flag') fields[declaration.key] = setting.value
-  }
+/** Flags such as --js-domain become fields of the context, or of one without a file. */
+function addFlagsWithoutVariable(settings: Settings, saved?: SavedContext) {
+  const fields = contextSettings
+    .filter(({name, env}) => !env && settings[name]?.source.from === 'flag')
+    .map(({name, key}) => [key, settings[name]?.value])
+  if (fields.length === 0) return saved
 
-  if (settings.tlsfirst.source.from === 'flag') fields.tls_first = settings.tlsfirst.value
-  return fields
+  const {name = 'flags', path = '', context = emptyContext} = saved ?? {}
+  return {...saved, name, path, context: {...context, ...Object.fromEntries(fields)}}
 }
 
 /**

@@ -90,12 +90,11 @@ export async function tryConnection(
   reporter: Reporter,
 ): Promise<ConnectionResult> {
   try {
-    const {resolveSettings, withServersOfNsc} = await import(
-      '#core/connection/settings/settings.ts'
-    )
+    const {resolveSettings} = await import('#core/connection/settings/settings.ts')
+    const {completeSettings} = await import('#core/connection/complete-settings.ts')
     const {closeConnection, openConnection} = await import('#core/connection/connect.ts')
     const {NATS_TIMEOUT} = process.env
-    const settings = await withServersOfNsc(
+    const settings = await completeSettings(
       resolveSettings({timeout, trace}, {NATS_TIMEOUT}, {name, context}, VERSION),
     )
     await closeConnection(

@@ -1,8 +1,6 @@
 import {PassedOnExit, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {withSecretsForProgram} from '#core/connection/login/embed.ts'
 import {textSettings} from '#core/connection/settings/settings.ts'
-import {connectionVariables} from '#core/connection/variables.ts'
 import {Args, mayBeEmpty} from '#core/flags/flags.ts'
 import {runCommand} from '#core/output/programs.ts'
 
@@ -20,11 +18,7 @@ export abstract class RunsPlugin extends NatsCommand {
       )
     }
 
-    const settings = await withSecretsForProgram(await this.settings())
-    // A context that is named gives its login to any server.
-    const selected = settings.withheldLogin ? undefined : settings.context
-    const context = this.globals.context ?? process.env.NATS_CONTEXT ?? selected
-    const env = {...process.env, ...connectionVariables(settings), NATS_CONTEXT: context}
+    const env = {...process.env, ...(await this.connections.exportSettings())}
     throw new PassedOnExit(await runCommand(command, env, (pass) => this.interruption.passTo(pass)))
   }
 }

@@ -3,7 +3,7 @@ import {mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {EXEC_VARIABLE, type ExecSession} from '#core/connection/context-store/exec.ts'
-import {KEPT_CONTEXT_VARIABLE} from '#core/connection/context-store/store.ts'
+import {PARENT_VARIABLE} from '#core/connection/parent.ts'
 import {textSettings} from '#core/connection/settings/settings.ts'
 import {replaceFile} from '#core/os/files.ts'
 import {configFolder} from '#core/os/platform.ts'
@@ -34,7 +34,7 @@ export function isolateEnvironment({url, isConfigured}: StartedServers): NodeJS.
   const droppedVariables = [
     ...droppedSettings.map((name) => textSettings[name].env),
     'NATS_CONTEXT',
-    KEPT_CONTEXT_VARIABLE,
+    PARENT_VARIABLE,
     'NATS_SYSTEM_URL',
   ]
 

@@ -1,6 +1,6 @@
 // Runs lines with pipes and redirections on Windows, which has cmd.exe instead of a POSIX shell.
 import {UsageError} from '#core/base/errors.ts'
-import type {Variables} from '#core/connection/variables.ts'
+import type {Variables} from '#core/connection/inheritance.ts'
 
 const VARIABLE = 'NATS_SHELL_COMMAND'
 

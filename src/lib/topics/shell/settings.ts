@@ -2,66 +2,69 @@ import {UsageError} from '#core/base/errors.ts'
 import {flagTable, shownFlag} from '#core/base/flag-words.ts'
 import {isSecretName, MASK, maskSecrets} from '#core/base/secrets.ts'
 import {quoteForShell} from '#core/base/text.ts'
-import {type Context, emptyContext, READ_ONLY} from '#core/connection/context-store/context.ts'
+import {READ_ONLY} from '#core/connection/context-store/context.ts'
+import {readExecSession} from '#core/connection/context-store/exec.ts'
 import {
-  contextInUse,
   findContext,
   type SavedContext,
   selectedContextName,
-  variablesToKeepContext,
 } from '#core/connection/context-store/store.ts'
-import {namesPipe} from '#core/connection/login/embed.ts'
-import {resolveSettings, type Settings, textSettings} from '#core/connection/settings/settings.ts'
+import {describeAsParent} from '#core/connection/describe-parent.ts'
+import type {Passed, Variables} from '#core/connection/inheritance.ts'
+import type {Choice} from '#core/connection/levels.ts'
+import {embedPipesOfVariables} from '#core/connection/login/embed.ts'
+import {contextSettings} from '#core/connection/settings/context-settings.ts'
+import {
+  booleanSettings,
+  resolveSettings,
+  type Settings,
+  textSettings,
+} from '#core/connection/settings/settings.ts'
 import {shownAddress} from '#core/connection/settings/shown-urls.ts'
 import {nameServer} from '#core/connection/settings/target.ts'
 import {globalFlags} from '#core/flags/flags.ts'
-import {
-  hasStrayValue,
-  isFlagToken,
-  looksLikeFlag,
-  readTokens,
-  toTypedWords,
-} from '#core/flags/tokens.ts'
+import {hasStrayValue, isFlagToken, looksLikeFlag, readTokens} from '#core/flags/tokens.ts'
 import {readTextIfExists} from '#core/os/files.ts'
 
 const FLAGS = flagTable(globalFlags)
 
-type Variables = {[name: string]: string | undefined}
+const SETTINGS: {[flag: string]: {env?: string; key?: string}} = {
+  ...textSettings,
+  ...booleanSettings,
+}
 
-/** The environment variable of a flag, and its key in a context. Either can be missing. */
-const findSettingNames = (flag: string): {env?: string; key?: string} =>
-  flag === 'tlsfirst'
-    ? {key: 'tls_first'}
-    : ((textSettings as {[flag: string]: object})[flag] ?? {})
+const findVariable = (flag: string): string | undefined => SETTINGS[flag]?.env
 
-/** Settings that belong to a context, and must not be mixed with those of another one. */
-const contextFlags = Object.keys(globalFlags).filter(
-  (flag) => findSettingNames(flag).key && flag !== 'colors',
-)
+/** The flags that commands get from the shell as their parent, and not as words. */
+const CONNECTION_FLAGS = ['context', 'no-context', ...contextSettings.map(({name}) => name)]
+
+export type ShellChoice = Pick<Choice, 'context' | 'ignored' | 'inherited'>
 
 /** A flag as it was written, and its value. */
 type GivenFlag = {written: string; value: string | boolean}
 
 /**
  * The settings of a shell: global flags for all commands, and the context as it was when the shell
- * began or `use` named it. The context is kept in the environment of this process, where commands,
- * completion and other programs find it.
+ * began or `use` named it. The environment of this process describes the shell as a parent, for its
+ * commands, completion and other programs.
  */
 export class ShellSettings {
   /** Global flags by their names. */
   private flags: Map<string, GivenFlag>
+  context: SavedContext | undefined
+  /** The variables that the shell has from its own parent. */
+  private readonly inherited: Choice['inherited']
+  /** Notices about `use` that were not printed yet. */
+  private readonly notices: string[] = []
   /** The name of the selected context, and the text of the file of the one in use. */
   private lastRead: {selected?: string; text?: string}
 
-  /** @throws any error of the context in use */
-  constructor(words: string[]) {
+  constructor(words: string[], {context, ignored, inherited}: ShellChoice) {
     this.flags = readFlags(words)
-    const name = getContextName(this.flags)
-    setVariables(
-      variablesToKeepContext(
-        contextInUse({context: name, 'no-context': this.flags.has('no-context')}),
-      ),
-    )
+    for (const name of ignored) delete process.env[name]
+    this.context = context
+    this.inherited = inherited
+    setVariables(this.describe())
     this.lastRead = this.readContextFiles()
   }
 
@@ -76,7 +79,7 @@ export class ShellSettings {
     const {selected, text} = this.readContextFiles()
     this.lastRead = {selected, text}
 
-    const changes: string[] = []
+    const changes = this.notices.splice(0)
     if (selected !== lastRead.selected && selected !== undefined && selected !== context?.name) {
       changes.push(
         `context "${selected}" is selected now, but not in this shell: to use it, type \`use ${selected}\``,
@@ -92,10 +95,6 @@ export class ShellSettings {
     }
 
     return changes
-  }
-
-  get context(): SavedContext | undefined {
-    return contextInUse({})
   }
 
   /** The name of the context or the address of the server, and whether it is read-only. */
@@ -117,14 +116,18 @@ export class ShellSettings {
    */
   use(name: string): void {
     const saved = findContext(name)
+    // A test must never be sent to the servers of a context.
+    const keepsServer = readExecSession() && process.env.NATS_URL
     this.changeOrUndo(() => {
-      setVariables(variablesToKeepContext(saved))
-      for (const flag of [...contextFlags, 'no-context']) {
+      this.context = saved
+      for (const flag of CONNECTION_FLAGS) {
         this.flags.delete(flag)
-        delete process.env[findSettingNames(flag).env ?? '']
+        if (flag !== 'server' || !keepsServer) delete process.env[findVariable(flag) ?? '']
       }
       this.flags.set('context', {written: '--context', value: name})
     })
+    const notice = `inside server exec, NATS_URL takes precedence over context "${saved.name}"`
+    if (keepsServer) this.notices.push(notice)
     this.lastRead = this.readContextFiles()
   }
 
@@ -139,7 +142,7 @@ export class ShellSettings {
       const name = getContextName(added)
       if (name !== undefined) this.use(name)
       if (added.get('no-context')?.value) {
-        setVariables(variablesToKeepContext(undefined))
+        this.context = undefined
         this.flags.delete('context')
       }
       for (const [flag, given] of added) this.flags.set(flag, given)
@@ -156,19 +159,21 @@ export class ShellSettings {
     if (flags.length === 0) throw new UsageError('unset needs the name of a flag', 'see: set')
     this.changeOrUndo(() => {
       for (const flag of flags) this.flags.delete(flag)
-      if (flags.includes('context')) setVariables(variablesToKeepContext(undefined))
+      if (flags.includes('context')) this.context = undefined
     })
   }
 
   /** Makes a change, and undoes it if a setting is invalid. */
   private changeOrUndo(make: () => void): void {
     const flags = new Map(this.flags)
+    const {context} = this
     const variables = {...process.env}
     try {
       make()
-      this.resolve()
+      setVariables(this.describe())
     } catch (error) {
       this.flags = flags
+      this.context = context
       for (const name of Object.keys(process.env)) {
         if (!(name in variables)) delete process.env[name]
       }
@@ -177,10 +182,19 @@ export class ShellSettings {
     }
   }
 
-  /** The flags for commands in this process, which find the context in the environment. */
+  /** The flags to put in front of a command line. */
   get words(): string[] {
+    return this.toWords(() => true)
+  }
+
+  /** The same for a program, which gets the others from `forPrograms`. */
+  get wordsWithoutVariable(): string[] {
+    return this.toWords((flag) => !findVariable(flag))
+  }
+
+  private toWords(isWanted: (flag: string) => boolean): string[] {
     return [...this.flags].flatMap(([name, given]) =>
-      /^(no-)?context$/.test(name) ? [] : toWords(given),
+      isWanted(name) && !CONNECTION_FLAGS.includes(name) ? toWords(given) : [],
     )
   }
 
@@ -193,71 +207,30 @@ export class ShellSettings {
     })
   }
 
-  /**
-   * The settings for child processes. Each option that has an environment variable is passed in
-   * `env`, which other users cannot read. The remaining flags are passed in `words`.
-   *
-   * A child that runs `nats` itself does not pass `words` on. So settings that have a key in a
-   * context but no variable, such as --js-domain, are also added to the context in `env`.
-   */
-  forPrograms(): {words: string[]; env: Variables} {
-    const {words, env} = moveValuesToVariables(this.words, () => true)
-    const minimal = this.flags.get('minimal-requests')
-    if (minimal) env.NATS_MINIMAL_REQUESTS = String(minimal.value)
-
-    const {context} = this
-    const contextFields = [...this.flags].flatMap(([name, {value}]): [string, unknown][] => {
-      const {env: variable, key} = findSettingNames(name)
-      return key && !variable ? [[key, value]] : []
+  /** The environment of a child process. Flags become variables, which other clients know too. */
+  forPrograms(): Variables {
+    const variables = [...this.flags].flatMap(([flag, {value}]) => {
+      const variable = findVariable(flag)
+      return variable ? [[variable, String(value)]] : []
     })
-    if (contextFields.length === 0) return {words, env}
-
-    // If no context is in use, the fields are passed in one without a name and a file.
-    const merged = {
-      ...emptyContext,
-      ...context?.context,
-      ...Object.fromEntries(contextFields),
-    } as Context
-    return {
-      words,
-      env: {...env, ...variablesToKeepContext({name: '', path: '', ...context, context: merged})},
-    }
-  }
-}
-
-/**
- * Moves the values of global flags to variables, because all users can read the flags of a process.
- * Flags without a variable stay.
- *
- * @param shouldMove by default, selects values that can be secret or that name a pipe
- */
-export function moveValuesToVariables(
-  argv: string[],
-  shouldMove = (name: string, value: string) =>
-    isSecretName(name) ||
-    name === 'user' ||
-    maskValue(name, value) !== value ||
-    namesPipe(name, value),
-): {words: string[]; env: Variables} {
-  // For each word of `argv`, the words that take its place in the result.
-  const wordsByPosition: string[][] = argv.map((word) => [word])
-  const env: Variables = {}
-  const tokens = [...readTokens(argv, FLAGS)]
-  for (const [i, token] of tokens.entries()) {
-    if (token.kind !== 'option') continue
-
-    const {flag, value, at, end} = token
-    const {env: variable} = findSettingNames(flag.name)
-    if (!variable || value === undefined || !shouldMove(flag.name, value)) continue
-
-    env[variable] = value
-    wordsByPosition.fill([], at, end)
-    // Short flags can share a word. In `-js URL`, only -s is moved, so -j is put back.
-    const groupedBefore = tokens.slice(0, i).filter((other) => other.at === at)
-    wordsByPosition[at] = toTypedWords(groupedBefore, argv)
+    const env = embedPipesOfVariables({...process.env, ...Object.fromEntries(variables)})
+    return {...env, ...this.describe(env, new Set([...this.flags.keys()].filter(findVariable)))}
   }
 
-  return {words: wordsByPosition.flat(), env}
+  /**
+   * @param moved the flags that `env` has as variables
+   * @throws UsageError for an invalid setting
+   */
+  private describe(env = process.env, moved = new Set<string>()): Variables {
+    const shellFlags = contextSettings.flatMap(({name: setting}): Passed[] => {
+      const given = moved.has(setting) ? undefined : this.flags.get(setting)
+      return given ? [{setting, value: given.value, from: 'flag'}] : []
+    })
+    const findOrigin = (variable: string, setting: string) =>
+      moved.has(setting) ? 'flag' : (this.inherited[variable] ?? 'environment')
+    const {context} = this
+    return describeAsParent({settings: this.resolve(), context, env, findOrigin, shellFlags})
+  }
 }
 
 /** Addresses can have a login even without a scheme: `user:password@host`. */

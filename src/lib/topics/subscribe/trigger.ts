@@ -1,5 +1,5 @@
 import {CliError} from '#core/base/errors.ts'
-import type {Variables} from '#core/connection/variables.ts'
+import type {Variables} from '#core/connection/inheritance.ts'
 import {describeFailure} from '#core/message/program.ts'
 import {runChild} from './child.ts'
 

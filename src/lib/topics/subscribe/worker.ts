@@ -6,7 +6,7 @@
 // - It abandons the jobs, after an interrupt or a call of `stop`: it kills the program, and
 //   acknowledges no further message.
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import type {Variables} from '#core/connection/variables.ts'
+import type {Variables} from '#core/connection/inheritance.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
 import {Pull} from '#core/jetstream/consume/pull.ts'

@@ -1,14 +1,10 @@
 // Contexts are saved in the files of the Go client: `context/NAME.json`, `context.txt` with the
 // name of the selected context, and `previous-context.txt`. Reading is synchronous, which is faster
 // for small files: most commands do it when they start.
-//
-// `nats shell`, and commands that run programs, "keep" their context: they pass a copy of it in a
-// variable, so that it stays the same if its file or the selection changes.
 import {existsSync, lstatSync, readdirSync} from 'node:fs'
-import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
+import {basename, join, normalize, sep} from 'node:path'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
-import {parsePlainJson} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
 import {isMissing, readTextIfExists, readWhole} from '#core/os/files.ts'
 import {configFolder, fileKey, homeFolder} from '#core/os/platform.ts'
@@ -21,6 +17,10 @@ export type SavedContext = {
   context: Context
   /** The user has not named it for this command, and may not have it in mind. */
   isOnlySelected?: true
+  /** NATS_CONTEXT has named it, so it is also named for the programs that inherit that variable. */
+  isInVariable?: true
+  /** The variables in which a parent has passed on settings of this context. */
+  passedIn?: string[]
 }
 
 export const contextFolder = () => join(configFolder(), 'context')
@@ -102,52 +102,6 @@ export function findContext(nameOrPath: string): SavedContext {
     name,
     path: nameOrPath,
     context: contextFromText(fileText, name, nameOrPath, 'correct the file in an editor'),
-  }
-}
-
-/** The context of a command: that of its flag, the kept one, NATS_CONTEXT, or the selected one. */
-export function contextInUse(flags: {
-  context?: string
-  'no-context'?: boolean
-}): SavedContext | undefined {
-  if (flags['no-context']) return undefined
-  if (flags.context) return findContext(flags.context)
-  const {NATS_CONTEXT: nameInVariable = '', [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
-  const kept = keptJson ? (parsePlainJson(keptJson) as KeptContext) : undefined
-  const keptStillApplies = kept?.named === nameInVariable
-  if (keptStillApplies) return kept.saved
-  return nameInVariable ? findContext(nameInVariable) : readSelectedContext()
-}
-
-/**
- * Whether the user asked for a context by its name. NATS_CONTEXT does not count while any context
- * is kept, because it is then also set for the selected one.
- */
-export function isContextNamed(flags: {context?: string}): boolean {
-  const {NATS_CONTEXT: nameInVariable, [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
-  return Boolean(flags.context || (nameInVariable && !keptJson))
-}
-
-/** The variable with the kept context: a `KeptContext` as JSON. */
-export const KEPT_CONTEXT_VARIABLE = 'NATS_SHELL_CONTEXT'
-/**
- * `named` is the value that NATS_CONTEXT was given: a name, a path, or ''. The kept context applies
- * only while that is unchanged, so that a program can still choose another one. Without `saved`,
- * commands use no context.
- */
-type KeptContext = {named: string; saved?: SavedContext}
-
-/**
- * The environment variables that make commands use this context, or none, also in other processes.
- */
-export function variablesToKeepContext(saved: SavedContext | undefined): {
-  [name: string]: string | undefined
-} {
-  const isInContextFolder = saved && dirname(saved.path) === contextFolder()
-  const nameOrPath = isInContextFolder ? saved.name : saved?.path && resolve(saved.path)
-  return {
-    NATS_CONTEXT: nameOrPath,
-    [KEPT_CONTEXT_VARIABLE]: JSON.stringify({named: nameOrPath ?? '', saved} satisfies KeptContext),
   }
 }
 

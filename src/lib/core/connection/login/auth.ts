@@ -10,7 +10,8 @@
 //
 // A token does not exclude a pair or a key, and a login in the URL does not exclude a key.
 import {parsePlainJson} from '#core/base/json.ts'
-import type {Server} from '#core/wire/server.ts'
+import {shellLine} from '#core/base/text.ts'
+import {formatUrl, type Server} from '#core/wire/server.ts'
 import {describeSource, rankSources, type Setting, type Settings} from '../settings/settings.ts'
 import {findExecLogin} from './exec-login.ts'
 
@@ -35,7 +36,12 @@ export type Login = {
 export type LoginClaims = {
   exp?: number
   nbf?: number
-  nats?: {src?: unknown; times?: unknown; allowed_connection_types?: unknown}
+  nats?: {
+    bearer_token?: unknown
+    src?: unknown
+    times?: unknown
+    allowed_connection_types?: unknown
+  }
 }
 
 export const readClaims = (jwt: string): LoginClaims =>
@@ -57,7 +63,9 @@ export function chooseLogin(settings: Settings, server: Server): Login {
   const {pair, key, unused} = chooseLoginMethod(settings)
   const login: Login = {key, sent: [], unused}
   if (settings.withheldLogin) {
-    unused.push(`the login of context "${settings.context}": it is for other hosts`)
+    unused.push(
+      `the login of context "${settings.context}": it is for other hosts (to send it, use ${flagsToSendLogin(settings)})`,
+    )
   }
 
   if (server.user !== undefined && !overridesUrl(settings, pair)) {
@@ -69,6 +77,10 @@ export function chooseLogin(settings: Settings, server: Server): Login {
   if (key) login.sent.push(`${LABELS[key.kind]} (${describeSource(key.setting, key.kind)})`)
   return login
 }
+
+/** The flags with which the selected context sends its login to the servers in use. */
+export const flagsToSendLogin = ({context = '', server}: Settings): string =>
+  shellLine`--context ${context} --server ${server.value.map(formatUrl).join()}`
 
 type Key = NonNullable<Login['key']>
 

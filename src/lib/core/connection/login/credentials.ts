@@ -93,9 +93,14 @@ function checkNow(sign: Authenticator): Authenticator {
   return sign
 }
 
-/** The claims in a credentials file. */
-export async function credentialClaims(setting: Setting): Promise<LoginClaims> {
-  return readClaims(extractJwt((await openSecret(setting, 'creds'))(), setting, 'creds'))
+/** The claims in a credentials file, or in a JWT. */
+export async function credentialClaims(
+  setting: Setting,
+  name: 'creds' | 'nsc' | 'jwt' = 'creds',
+): Promise<LoginClaims> {
+  const opened =
+    name === 'jwt' ? openValueOrLocation(setting, name, JWT) : openSecret(setting, name)
+  return readClaims(extractJwt((await opened)(), setting, name))
 }
 
 /** Returns a function that reads a JWT or seed, which is given as a value or in a file. */

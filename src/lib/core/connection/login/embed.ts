@@ -47,7 +47,7 @@ export function embedPipesOfVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv
 }
 
 /** Whether the value of a setting is the location of a pipe. */
-export function namesPipe(name: string, value = ''): boolean {
+function namesPipe(name: string, value = ''): boolean {
   const isIn = (names: readonly string[]) => names.includes(name)
   return (isIn(LOCATIONS) || (isIn(TEXT_SECRETS) && isReference(value))) && isReadableOnce(value)
 }

@@ -6,7 +6,7 @@ import {parsePlainJson} from '#core/base/json.ts'
 import {isAlive} from '#core/os/partial-file.ts'
 import {ownCache} from '#core/os/platform.ts'
 import type {Server} from '#core/wire/server.ts'
-import {findSystemContext, LOGIN_SETTINGS} from '../settings/partner.ts'
+import {LOGIN_SETTINGS} from '../settings/partner.ts'
 import type {Settings} from '../settings/settings.ts'
 import {findExecLogin, LOOPBACK} from './exec-login.ts'
 
@@ -20,13 +20,10 @@ export type RunLogin = {
 
 export const runLoginFile = (port: number): string => join(ownCache('run'), `${port}.json`)
 
-/**
- * Changes the login to that of the system account. Returns undefined unless all servers are of
- * `server exec`, or of one `server run`.
- */
-export function withLocalSystemLogin(settings: Settings): Settings | undefined {
+/** Changes the login to that of the system account, if all servers are of `server exec`. */
+export function withExecSystemLogin(settings: Settings): Settings | undefined {
   const {value: servers, source} = settings.server
-  if (!servers.every(findExecLogin)) return withRunLogin(settings)
+  if (!servers.every(findExecLogin)) return undefined
   // Other credentials may stay, because `chooseLogin` ignores them for a server of `server exec`.
   return {
     ...settings,
@@ -34,17 +31,13 @@ export function withLocalSystemLogin(settings: Settings): Settings | undefined {
   }
 }
 
-/**
- * Adds the login of `server run`, if all servers are of the same run. Returns undefined if the
- * settings have a login, or if the context NAME in use has a partner NAME-sys.
- */
+/** Adds the login of `server run`, if all servers are of the same run, and the settings have none. */
 export function withRunLogin(settings: Settings): Settings | undefined {
   // Behind a proxy, the loopback address is that of another machine.
   if (settings['socks-proxy'] || settings['http-proxy'] || hasLogin(settings)) return undefined
 
   const [login, ...others] = settings.server.value.map(readRunLogin)
   if (!login || others.some((other) => other?.password !== login.password)) return undefined
-  if (findSystemContext(settings)) return undefined
 
   const source = {from: 'default', name: 'nats server run'} as const
   return {

@@ -11,12 +11,6 @@ const SUFFIX = '-sys'
 export const findSystemContext = (settings: Settings): string | undefined =>
   findPartner(settings, `${settings.context}${SUFFIX}`)
 
-/** The settings with the login of NAME-sys, unless a login is given for this command. */
-export function resolveSystemContext(settings: Settings): Settings | undefined {
-  const name = hasOwnLogin(settings) ? undefined : findSystemContext(settings)
-  return name === undefined ? undefined : withLoginOf(name, settings)
-}
-
 /** The context NAME, if NAME-sys is in use. */
 export const findAccountContext = (settings: Settings): string | undefined =>
   settings.context?.endsWith(SUFFIX)

@@ -1,13 +1,9 @@
-import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {MAX_TIMER_MS} from '#core/base/timer.ts'
 import {parseMilliseconds} from '#core/base/units.ts'
 import type {Server} from '#core/wire/server.ts'
-import {isSameHost} from '#core/wire/server.ts'
-import {readExecSession} from '../context-store/exec.ts'
-import {KEPT_CONTEXT_VARIABLE} from '../context-store/store.ts'
-import {parseServers, parseUnusedServers} from './servers.ts'
+import {parseServers} from './servers.ts'
 
 /**
  * The source of a setting; `name` is the flag (`--user`), the variable (`NATS_USER`) or the
@@ -25,6 +21,7 @@ export type NamedContext = {
   name: string
   context: {readonly [key: string]: unknown}
   isOnlySelected?: boolean
+  passedIn?: string[]
 }
 
 export type GivenFlags = {readonly [flag: string]: unknown}
@@ -80,10 +77,10 @@ export type Settings = {
   /** What forbids commands that write or delete, if anything does. */
   readOnly?: SettingSource
   /**
-   * Set if the command has no login of its own, and that of the selected context is not sent. It may
-   * then be in another account than the user expects.
+   * Set if the login of the selected context is not sent. Without a login of its own, the command
+   * may then be in another account than the user expects.
    */
-  withheldLogin?: {changesData?: boolean}
+  withheldLogin?: {hasOwnLogin: boolean; changesData?: boolean}
 }
 
 const DEFAULT_SERVER = 'nats://127.0.0.1:4222'
@@ -98,7 +95,7 @@ const byDefault: SettingSource = {from: 'default', name: 'default'}
 
 /**
  * Determines each setting: flag > environment > context > default. Empty values count as not set.
- * auth.ts chooses between several credentials.
+ * auth.ts chooses between several credentials. Before connecting, call `completeSettings`.
  */
 export function resolveSettings(
   flags: GivenFlags,
@@ -146,7 +143,7 @@ export function resolveSettings(
     )
   }
 
-  const settings: Settings = {
+  return {
     // The fields below replace those of `texts` that need to be parsed, checked or combined.
     ...texts,
     ...treatLoneUserAsToken(texts, fromContext('user')),
@@ -168,42 +165,6 @@ export function resolveSettings(
     'js-api-prefix': findPrefix('js-api-prefix'),
     'js-event-prefix': findPrefix('js-event-prefix'),
   }
-  return withholdLogin(settings, context)
-}
-
-/**
- * Removes the password, token or bearer JWT of a context that is only selected, unless the context
- * lists the hosts of all servers. A server that gets one of these can log in with it.
- */
-export function withholdLogin(settings: Settings, saved?: NamedContext): Settings {
-  const {server, seed} = settings
-  const url = saved?.isOnlySelected && saved.context.url
-  if (!url || server.source.from === 'context' || followsGoClient()) return settings
-  if (server.source.name === 'NATS_URL' && readExecSession()) return settings
-
-  const listed = parseUnusedServers(String(url))
-  const isListed = ({host}: Server) => listed.some((one) => isSameHost(one.host, host))
-  // A program that `nats` runs gets the login of the context in variables.
-  const isOfContext = ({source, value}: Setting, key: string) =>
-    source.from === 'context' ||
-    (source.from === 'environment' &&
-      process.env[KEPT_CONTEXT_VARIABLE] &&
-      value === saved.context[key])
-  const secrets = (['password', 'token', 'jwt'] as const).filter((name) => {
-    const setting = name === 'jwt' && seed ? undefined : settings[name]
-    return setting && isOfContext(setting, textSettings[name].key)
-  })
-  if (secrets.length === 0 || server.value.every(isListed)) return settings
-
-  const rest = {...settings}
-  for (const name of secrets) rest[name] = undefined
-  if (!rest.password) rest.user = undefined
-
-  const {password, token, creds, nkey, jwt} = rest
-  const hasOwnLogin =
-    rankSources(password, token, creds, nkey, jwt) < RANKS.context ||
-    server.value.every(({user}) => user !== undefined)
-  return hasOwnLogin ? rest : {...rest, withheldLogin: {}}
 }
 
 /** Undefined unless the value is a text that is not empty. */
@@ -233,19 +194,6 @@ function unsetWeakerProxy(
     `${describeSource(socks, 'socks-proxy')} and ${describeSource(http, 'http-proxy')} contradict each other`,
     'use one proxy',
   )
-}
-
-/** Adds the servers that nsc knows, if the context uses nsc and nothing names a server. */
-export async function withServersOfNsc(settings: Settings): Promise<Settings> {
-  const {nsc, server} = settings
-  if (!nsc || server.source.from !== 'default') return settings
-
-  const {serversOfNsc} = await import('../credential-stores/programs.ts')
-  const where = describeSource(nsc, 'nsc')
-  const value = parseServers(await serversOfNsc(where, nsc), where)
-  return value.length > 0
-    ? {...settings, server: {value, source: {...nsc.source, key: 'nsc'}}}
-    : settings
 }
 
 /** Parses the setting `server`. If it has no URL, the result is the default server. */

@@ -7,7 +7,7 @@ import {formatNumber} from '../human.ts'
 import {sanitize} from '../sanitize.ts'
 import {writeStderr} from '../stdout.ts'
 import type {PromptOutput} from './prompt-output.ts'
-import {canAsk, describeNoTerminal} from './questions.ts'
+import {canAsk, describeNoTerminal, withPromptTarget} from './questions.ts'
 
 /** Runs a prompt of inquirer: `ask` must pass on the context that it gets. */
 export async function prompt<T>(
@@ -28,6 +28,8 @@ export async function prompt<T>(
     process.off('SIGCONT', resume)
   }
 }
+
+const toMessage = (question: string): string => sanitize(withPromptTarget(question))
 
 /** Printed before a series of prompts. */
 export const KEYS_NOTICE = 'Press ENTER for the default, ? for help\n'
@@ -111,7 +113,7 @@ export async function askText(
   }
 
   for (;;) {
-    const settings = {message: sanitize(question), default: initial || undefined, validate}
+    const settings = {message: toMessage(question), default: initial || undefined, validate}
     const answer = await prompt((context) => input(settings, context))
     if (!isHelp(answer)) return answer.trim()
     writeStderr(`${help}\n`)
@@ -143,7 +145,7 @@ export async function askChoice<T extends string>(
   refuseWithoutTerminal(question, flag)
   const {select} = await import('@inquirer/prompts')
   const shown = choices.map((choice) => ({...choice, name: sanitize(choice.name)}))
-  const settings = {message: sanitize(question), choices: shown, default: initial}
+  const settings = {message: toMessage(question), choices: shown, default: initial}
   return prompt((context) => select<T>(settings, context))
 }
 
@@ -189,7 +191,7 @@ export async function pickName(
       return `${more}type to filter • ↑↓ navigate • ⏎ select`
     }
     const theme = {style: {keysHelpTip}}
-    return search({message: sanitize(question), source, pageSize, theme}, context)
+    return search({message: toMessage(question), source, pageSize, theme}, context)
   }, input)
 }
 
@@ -213,5 +215,5 @@ export async function askYes(
 
   refuseWithoutTerminal(question, flag)
   const {confirm} = await import('@inquirer/prompts')
-  return prompt((context) => confirm({message: sanitize(question), default: initial}, context))
+  return prompt((context) => confirm({message: toMessage(question), default: initial}, context))
 }

@@ -17,6 +17,20 @@ export function canAsk({needsStderr = false} = {}): boolean {
   return !isCi() && isInputTerminal() && (!needsStderr || isErrorTerminal())
 }
 
+let findTarget = (): string | undefined => undefined
+
+/** @param find returns the context or server of the running command, once that has connected */
+export function usePromptTarget(find: typeof findTarget): void {
+  findTarget = find
+}
+
+/** Puts the target in front of a question, unless it is there: `[prod] Stream name`. */
+export function withPromptTarget(question: string): string {
+  const target = findTarget()
+  const prefix = target === undefined ? '' : `[${target}] `
+  return question.startsWith(prefix) ? question : prefix + question
+}
+
 const isCi = (): boolean => !/^(|0|false)$/i.test(process.env.CI ?? '')
 
 /** Why a question cannot be asked, as the start of a sentence. */

@@ -9,9 +9,8 @@ import {describeError} from '#core/base/errors.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {setDeadline, waitAtMost} from '#core/base/timer.ts'
 import {closeConnection, openConnection} from '#core/connection/connect.ts'
-import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
+import {findSystemLogin} from '#core/connection/login/system-login.ts'
 import {isSystemUser} from '#core/connection/login/system-user.ts'
-import {resolveSystemContext} from '#core/connection/settings/partner.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {createApi, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {formatWaitedTime} from '#core/output/human.ts'
@@ -209,16 +208,12 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
     return sharedConnection
   }
 
-  /**
-   * Uses the system login of a local server, if one applies. Otherwise it uses the login of the
-   * context NAME-sys, if that applies and the servers do not answer the current user.
-   */
+  /** NAME-sys is used only if the servers do not answer the current user. */
   const connectSystem = async () => {
-    const local = withLocalSystemLogin(settings)
-    if (local) return open(local)
-    const partner = resolveSystemContext(settings)
-    const needsPartner = partner && !(await isSystemUser(connection(), settings.timeout.value / 4))
-    return needsPartner ? open(partner) : connection()
+    const login = findSystemLogin(settings)
+    const isOwnEnough =
+      login?.from === 'context' && (await isSystemUser(connection(), settings.timeout.value / 4))
+    return login && !isOwnEnough ? open(login.settings) : connection()
   }
 
   return {

@@ -215,7 +215,11 @@ export async function askStream(
 
   const asksMirrorOrSources = asksAll && Boolean(given.mirror ?? given.source)
   const asked = optionsToAsk.length > 0 || name === undefined || asksMirrorOrSources
-  if (asked) writeStderr(KEYS_NOTICE)
+  if (asked) {
+    // The prompts then begin with the context.
+    await connect()
+    writeStderr(KEYS_NOTICE)
+  }
 
   const stream =
     name ??

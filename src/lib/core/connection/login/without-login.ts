@@ -2,10 +2,10 @@
 // such as that of `no_auth_user`, where a stream has the same name.
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
-import {quote, shellLine} from '#core/base/text.ts'
+import {quote} from '#core/base/text.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {formatUrl} from '#core/wire/server.ts'
 import type {Settings} from '../settings/settings.ts'
+import {flagsToSendLogin} from './auth.ts'
 import {userInfo} from './user-info.ts'
 
 /** The account of all clients of a server that has no accounts. */
@@ -22,10 +22,12 @@ const reported = new WeakSet<object>()
  */
 export async function openWithoutLogin(
   open: () => Promise<NatsConnection>,
-  {context = '', server, timeout, withheldLogin = {}}: Settings,
+  settings: Settings,
   reporter: Reporter,
 ): Promise<NatsConnection> {
-  const sendLogin = shellLine`--context ${context} --server ${server.value.map(formatUrl).join()}`
+  const {context = '', timeout} = settings
+  const withheldLogin = settings.withheldLogin!
+  const sendLogin = flagsToSendLogin(settings)
   if (!reported.has(withheldLogin)) {
     reported.add(withheldLogin)
     reporter.inform(
