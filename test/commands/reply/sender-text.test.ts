@@ -32,6 +32,9 @@ test.each([
   [`sh -c 'echo "$1"' sh {{1}}`, false],
   ['bash answer.sh -c {{1}}', false],
   ['./answer.sh -c {{1}}', false],
+  ['go run ./cmd {{1}}', false],
+  ['run-as cmd sh -c "echo {{1}}"', true],
+  ['cmd /d/K echo {{1}}', true],
   ['powershell -File answer.ps1 {{1}}', false],
   ['pwsh answer.ps1 {{1}}', false],
 ])('%s is refused: %s', (line, isRefused) => {
@@ -72,6 +75,55 @@ describe('reply --command', () => {
   })
 })
 
+describe('an argument that could be code', () => {
+  const NOTICE = 'could be code, so a message fails'
+
+  async function ask(command: string, bodies: string[], env = {}) {
+    const line = ['reply', 'ask.*', '--command', command, '--count', String(bodies.length)]
+    const running = nats.start(line, {env})
+    await running.waitFor('stderr', /Listening on/)
+    const replies = []
+    for (const body of bodies) {
+      const reply = await nc.request('ask.word', body, {timeout: 10_000})
+      replies.push(reply.headers?.get('Nats-Service-Error') || reply.string())
+    }
+    return {replies, notices: (await running.done).stderr.split(NOTICE).length - 1}
+  }
+
+  test('gets text, but no character that has a meaning in code', async () => {
+    const refused = [...'\'"`()[]{}\\$;&<>|\n\t\u2028'].map((character) => `a${character}`)
+    const {replies, notices} = await ask(`printf %s "('{{Request}}')"`, ['Ann Lée!', ...refused])
+    expect(replies).toEqual([
+      "('Ann Lée!')",
+      ...refused.map(() => expect.stringContaining('argument 2 could be code')),
+    ])
+    expect(notices).toBe(1)
+  })
+
+  test('is judged by what is inserted, not by the rest of the message or the template', async () => {
+    const command = `printf %s '{{if eq .Request "()"}}({{1}}){{else}}a {{Request}}{{end}}'`
+    const {replies} = await ask(command, ['()', '(x)'])
+    expect(replies).toEqual(['(word)', expect.stringContaining('could be code')])
+  })
+
+  test.each([
+    ['printf %s {{Request}}', '', "it's"],
+    ['printf %s --name={{Request}}', '', "--name=it's"],
+    ['echo "a {{Request}}"', '', "a it's\n"],
+    ['printf %s "a {{Request}}"', 'go', "a it's"],
+  ])('is not %s with NATS_COMPAT=%j', async (command, NATS_COMPAT, reply) => {
+    expect(await ask(command, ["it's"], {NATS_COMPAT})).toEqual({replies: [reply], notices: 0})
+  })
+})
+
+test('the flag that the refusal of a shell suggests works in a shell', async () => {
+  const {stderr} = await nats(['reply', 'a', '--command', 'sh -c "echo {{Request}}"'])
+  const [, flag] = /pass an argument: (.*)/.exec(stderr)!
+  const running = nats.startShell(`nats reply pasted --count 1 ${flag}`)
+  await running.waitFor('stderr', /Listening on/)
+  expect((await nc.request('pasted', '$(a  b)', {timeout: 10_000})).string()).toBe('$(a  b)\n')
+})
+
 test('--translate follows the same rules, and has the subject in a variable', async () => {
   await createStream('DASH', {subjects: ['-n']})
   await nc.request('-n', 'body')
@@ -83,5 +135,10 @@ test('--translate follows the same rules, and has the subject in a variable', as
     stderr: expect.stringContaining('dash'),
   })
   expect((await get('sh -c "echo {{Subject}}"')).code).toBe(2)
+  expect((await get('printf %s "[{{Subject}}]"')).stdout).toBe('[-n]')
+  await createStream('QUOTE', {subjects: ["it's"]})
+  await nc.request("it's", 'body')
+  const line = ['stream', 'get', 'QUOTE', '1', '--translate', 'printf %s "[{{Subject}}]"']
+  await nats.fails(line, 1, 'could be code, and would get')
   expect((await get(`sh -c 'printf %s "$NATS_REQUEST_SUBJECT"'`)).stdout).toBe('-n')
 })

@@ -2,12 +2,18 @@
 // line into arguments, runs the program without a shell, and passes it the message.
 
 import {CliError, UsageError} from '#core/base/errors.ts'
-import type {Variables} from '#core/connection/variables.ts'
+import type {Variables} from '#core/connection/inheritance.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {waitForOwnSignal} from '#core/os/signals.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Message} from './headers.ts'
-import {checkShellScript, findInjectedOption} from './sender-text.ts'
+import {
+  checkShellScript,
+  findInjectedCode,
+  findInjectedOption,
+  findRestrictedArguments,
+  type TemplateFlag,
+} from './sender-text.ts'
 
 /**
  * Matches the next piece of a command line: text in single or double quotes, an escaped character,
@@ -169,19 +175,38 @@ export function toVariables({subject, data}: Message): Variables {
   }
 }
 
-/**
- * Like `runProgram`, for arguments in which templates were filled in. It fails without running the
- * program if one has become an option.
- */
-export function runFilled(
-  [program, ...written]: string[],
-  filled: string[],
-  input: Uint8Array,
-  options: {env: Variables; signal?: AbortSignal},
-): Promise<ProgramResult> {
-  const failure = findInjectedOption(written, filled)
-  if (!failure) return runProgram([program!, ...filled], input, options)
-  return Promise.resolve({stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), failure})
+/** An argument for one message. `inserted` is all text that its templates have put into it. */
+export type FilledArgument = {text: string; inserted: string}
+
+/** A command line whose arguments have templates. sender-text.ts says what they may insert. */
+export class TemplateCommand {
+  readonly program: string
+  /** The arguments with their templates. */
+  readonly args: string[]
+  private readonly restricted: number[]
+
+  /** @throws UsageError */
+  constructor(command: string, options: TemplateFlag, reporter: Reporter) {
+    const argv = splitCommand(command, options.flag)
+    checkShellScript(argv, options, reporter)
+    this.program = argv[0]
+    this.args = argv.slice(1)
+    this.restricted = findRestrictedArguments(argv, options, reporter)
+  }
+
+  /** Like `runProgram`, but it fails without running the program if a template is misused. */
+  async run(
+    filled: FilledArgument[],
+    input: Uint8Array,
+    options: {env: Variables; signal?: AbortSignal},
+  ): Promise<ProgramResult> {
+    const args = filled.map(({text}) => text)
+    const failure =
+      findInjectedOption(this.args, args) ??
+      this.restricted.map((index) => findInjectedCode(filled[index]!.inserted, index)).find(Boolean)
+    if (failure) return {stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), failure}
+    return runProgram([this.program, ...args], input, options)
+  }
 }
 
 const SUBJECT_ACTION = /\{\{\s*Subject\s*\}\}/g
@@ -192,20 +217,22 @@ const SUBJECT_ACTION = /\{\{\s*Subject\s*\}\}/g
  */
 export class Translation {
   readonly program: string
-  private readonly argv: string[]
+  private readonly command: TemplateCommand
 
   /** @throws UsageError */
   constructor(command: string, reporter: Reporter) {
-    const argv = splitCommand(command, '--translate')
-    checkShellScript(argv, {flag: '--translate', senderText: SUBJECT_ACTION}, reporter)
-    this.program = argv[0]
-    this.argv = argv
+    const options = {flag: '--translate', senderText: SUBJECT_ACTION}
+    this.command = new TemplateCommand(command, options, reporter)
+    this.program = this.command.program
   }
 
   run({subject, data}: Message, signal?: AbortSignal): Promise<ProgramResult> {
-    const args = this.argv.slice(1).map((arg) => arg.replace(SUBJECT_ACTION, () => subject))
+    const filled = this.command.args.map((arg) => ({
+      text: arg.replace(SUBJECT_ACTION, () => subject),
+      inserted: subject,
+    }))
     const env = {NATS_REQUEST_SUBJECT: ifValidAsVariable(subject)}
-    return runFilled(this.argv, args, data, {env, signal})
+    return this.command.run(filled, data, {env, signal})
   }
 
   /**

@@ -1,8 +1,11 @@
 // Templates put text from the sender of a message into the arguments of a program. That text cannot
-// add an argument, but it must not become an option or the code of a shell either.
+// add an argument, but it must not become an option or code either. We cannot know which programs
+// run an argument as code. So an argument that looks like a script, a query or JSON is
+// "restricted": a template may not insert characters that have a meaning in such languages.
 
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
+import {quoteForShell} from '#core/base/text.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 const NEGATIVE_NUMBER = /^-\d+(\.\d+)?$/
@@ -25,7 +28,44 @@ export function findInjectedOption(written: string[], filled: string[]): string 
     : `argument ${index + 1} would begin with a dash, which is allowed only after --`
 }
 
+/** `senderText` matches a template action that has text of the sender. */
+export type TemplateFlag = {flag: string; senderText: RegExp}
+
+const ACTION = /\{\{.*?\}\}/gs
+const LOOKS_LIKE_CODE = /[\s'"`()[\]{}]/
+const SYNTAX_CHARACTER = /['"`()[\]{}\\$;&<>|\p{Cc}\p{Zl}\p{Zp}]/u
+
+/** The indexes of the restricted arguments. It says on stderr which they are. */
+export function findRestrictedArguments(
+  [program, ...args]: string[],
+  {flag, senderText}: TemplateFlag,
+  reporter: Reporter,
+): number[] {
+  if (/(^|\/)echo$/.test(program!) || followsGoClient()) return []
+
+  const isRestricted = (arg: string) =>
+    arg.search(senderText) >= 0 && LOOKS_LIKE_CODE.test(arg.replace(ACTION, ''))
+  const indexes = [...args.keys()].filter((index) => isRestricted(args[index]!))
+  for (const index of indexes) {
+    reporter.inform(
+      `${flag}: argument ${index + 1} could be code, so a message fails if it would insert quotes, brackets, control characters or one of \\\`$;&<>| there; an argument of its own, or stdin, takes any text`,
+    )
+  }
+  return indexes
+}
+
+/** Describes text that a template must not insert into a restricted argument. */
+export function findInjectedCode(inserted: string, index: number): string | undefined {
+  const [character] = SYNTAX_CHARACTER.exec(inserted) ?? []
+  return (
+    character && `argument ${index + 1} could be code, and would get ${JSON.stringify(character)}`
+  )
+}
+
 const SHELL = /(?:^|[/\\])((?:a|r?ba|c|da|fi|k|mk|tc|z)?sh|cmd|powershell|pwsh)(?:\.exe)?$/i
+
+/** Options can be joined, as in `/d/c`, and Git Bash needs `//c`. The script can follow directly. */
+const CMD_SCRIPT_OPTION = /^\/+(\w\/)*[ckr]/i
 
 /** The arguments that a shell runs as code. It may follow another program, such as `env` or `sudo`. */
 function findScript(argv: string[]): string[] {
@@ -35,8 +75,9 @@ function findScript(argv: string[]): string[] {
   const args = argv.slice(position + 1)
   const has = (option: RegExp, words = args) => words.some((word) => option.test(word))
 
-  // These shells join all further arguments to their script.
-  if (shell === 'cmd') return args
+  // These shells join all further arguments to their script. Without /c, /k or /r, `cmd` is another
+  // program or an argument, as in `go run ./cmd`.
+  if (shell === 'cmd') return has(CMD_SCRIPT_OPTION) ? args : findScript(args)
   if (shell === 'powershell') return has(/^-f(ile)?$/i) ? [] : args
   if (shell === 'pwsh') return has(/^-c(ommand)?$/i) ? args : []
 
@@ -47,20 +88,18 @@ function findScript(argv: string[]): string[] {
   return first > 0 && has(/^(-\w*c\w*|--command)$/, args.slice(0, first)) ? [args[first]!] : []
 }
 
-/**
- * @param senderText matches a template action that has text of the sender
- * @throws UsageError if such an action is in the script of a shell; NATS_COMPAT=go only warns
- */
+/** @throws UsageError if text of the sender is in the script of a shell; NATS_COMPAT=go only warns */
 export function checkShellScript(
   argv: string[],
-  {flag, senderText}: {flag: string; senderText: RegExp},
+  {flag, senderText}: TemplateFlag,
   reporter: Reporter,
 ): void {
   const [action] = findScript(argv).join('\n').match(senderText) ?? []
   if (!action) return
 
   const problem = `${flag}: with ${action} in the script of a shell, the sender of a message can run commands`
-  const hint = `read the subject from NATS_REQUEST_SUBJECT and the body from stdin, or pass an argument: sh -c 'echo "$1"' -- ${action}`
+  const example = quoteForShell(`sh -c "echo \\"$1\\"" -- ${action}`)
+  const hint = `read the subject from NATS_REQUEST_SUBJECT and the body from stdin, or pass an argument: ${flag} ${example}`
   if (!followsGoClient()) throw new UsageError(problem, hint)
   reporter.warn(`${problem}; ${hint}`)
 }

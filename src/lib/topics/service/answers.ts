@@ -2,8 +2,8 @@ import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '#core/message/encoding.ts'
 import {type HeaderList, type Message, parseHeaders} from '#core/message/headers.ts'
-import {runFilled, splitCommand, toVariables} from '#core/message/program.ts'
-import {checkShellScript} from '#core/message/sender-text.ts'
+import {type FilledArgument, TemplateCommand, toVariables} from '#core/message/program.ts'
+import type {TemplateValues} from '#core/message/templates/functions.ts'
 import {
   compileBodyTemplate,
   compileHeaders,
@@ -112,6 +112,19 @@ function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answ
 /** An action with a token of the subject, or with the body. */
 const SENDER_TEXT = /\{\{(?:(?:-\s)?\s*\d|(?:(?!\}\}).)*\bRequest\b).*?\}\}/s
 
+function compileArgument(word: string): (values: TemplateValues) => FilledArgument {
+  let inserted = ''
+  const onInsert = (text: string) => {
+    inserted += text
+  }
+  const template = compileTemplate(word, '--command', {inReply: true, onInsert})
+  return (values) => {
+    inserted = ''
+    const text = template.render(values)
+    return {text, inserted}
+  }
+}
+
 /**
  * The command line is split before templates are filled in, so that a message can neither add
  * arguments nor select the program.
@@ -121,20 +134,19 @@ function compileCommand(
   headerTemplates: ReturnType<typeof compileHeaders>,
   reporter: Reporter,
 ): Answerer {
-  const argv = splitCommand(command, '--command')
-  const [program, ...words] = argv
+  const line = new TemplateCommand(command, {flag: '--command', senderText: SENDER_TEXT}, reporter)
+  const {program} = line
   if (program.includes('{{')) {
     throw new UsageError(
       '--command: templates are allowed in arguments, but not in the program name',
     )
   }
 
-  const args = words.map((word) => compileTemplate(word, '--command', {inReply: true}))
-  checkShellScript(argv, {flag: '--command', senderText: SENDER_TEXT}, reporter)
+  const args = line.args.map(compileArgument)
   return async (request, count, signal) => {
     const values = {count, request}
-    const filled = args.map((arg) => arg.render(values))
-    const {stdout, failure} = await runFilled(argv, filled, request.data, {
+    const filled = args.map((arg) => arg(values))
+    const {stdout, failure} = await line.run(filled, request.data, {
       env: toVariables(request),
       signal,
     })

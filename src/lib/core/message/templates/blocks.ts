@@ -4,7 +4,7 @@ import type {Expression, TemplateValues} from './functions.ts'
 export type Keyword = 'if' | 'else if' | 'else' | 'end'
 
 /** Literal text, or an expression whose value is inserted. */
-type Part = string | Expression
+export type Part = string | Expression
 
 /** The branch of `else` has no condition. */
 type Branch = {condition?: Expression; parts: Part[]}

@@ -2,6 +2,8 @@ import {UsageError} from '#core/base/errors.ts'
 import {builtins, type Vocabulary} from './functions.ts'
 
 export type TemplateOptions = {
+  /** Gets the text of each action that is not constant, while the template is rendered. */
+  onInsert?(text: string): void
   /** For `nats reply`, whose templates can also use the request: {{Request}}, {{0}}, {{1}}, … */
   inReply?: boolean
   /** For `--format`: replaces the functions for messages that are sent, such as ID. */

@@ -3,9 +3,9 @@ import {UsageError} from '#core/base/errors.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {HeaderList} from '../headers.ts'
 import {ActionParser} from './action.ts'
-import {Blocks, renderParts} from './blocks.ts'
+import {Blocks, type Part, renderParts} from './blocks.ts'
 import {createTemplateError, type TemplateOptions, UnsupportedTemplateError} from './errors.ts'
-import type {TemplateValues} from './functions.ts'
+import type {Expression, TemplateValues} from './functions.ts'
 
 export type Template = {
   /** Whether the text can differ between messages. */
@@ -46,9 +46,7 @@ export function compileTemplate(
     if (keyword) {
       blocks.addKeyword(keyword, expression)
     } else if (expression) {
-      blocks.add(
-        expression.constantValue === undefined ? expression : String(expression.constantValue),
-      )
+      blocks.add(toPart(expression, options))
     }
     previous = action
   }
@@ -57,6 +55,19 @@ export function compileTemplate(
   const parts = blocks.finish()
   if (parts.every((part) => typeof part === 'string')) return literal(parts.join(''))
   return {dynamic: true, render: (values) => renderParts(parts, values)}
+}
+
+function toPart(expression: Expression, {onInsert}: TemplateOptions): Part {
+  if (expression.constantValue !== undefined) return String(expression.constantValue)
+  if (!onInsert) return expression
+  return {
+    kind: expression.kind,
+    evaluate(values) {
+      const text = String(expression.evaluate(values))
+      onInsert(text)
+      return text
+    },
+  }
 }
 
 /**
