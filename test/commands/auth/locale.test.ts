@@ -21,3 +21,9 @@ test.each([
   await run(`auth user edit app APP --hours 08:00-09:00 --locale ${zone}`)
   expect((await nats('auth user info app APP', options)).stdout).toContain(`(${saved})`)
 })
+
+test('an empty --locale counts as not given', async () => {
+  await run('auth user edit app APP --hours 08:00-09:00 --locale UTC')
+  await run("auth user edit app APP --hours 08:00-10:00 --locale ''")
+  expect((await nats('auth user info app APP', options)).stdout).toContain('(UTC)')
+})

@@ -90,7 +90,7 @@ export const userFlags = {
     ...emptyMeansNotGiven,
     helpValue: 'ZONE',
     summary: 'Time zone of --hours, such as Europe/Berlin',
-    parse: findTimeZone,
+    parse: async (text) => text && findTimeZone(text),
   })(),
 }
 export type UserFlags = FlagValues<typeof userFlags>
