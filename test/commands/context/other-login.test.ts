@@ -52,7 +52,7 @@ test.each(['NATS_USER', 'NATS_URL'] as const)('both ways out work for %s', async
   const options = {home, env: VARIABLES[name]('sys')}
   const line = "nats request '$SYS.REQ.USER.INFO' x --raw --context pair"
   const {stderr} = await nats.shell(line, options)
-  const advice = /(unset .*), or begin with `(.*)`; to use the variable, add (.*)/
+  const advice = /(unset .*), or begin with `(.*)`; to use the variable, .*add (.*)/
   const [, unset, once, flag] = advice.exec(stderr)!
   for (const start of [`${unset};`, once]) {
     expect((await nats.shell(`${start} ${line}`, options)).stdout).toContain('"user":"app"')

@@ -85,9 +85,12 @@ export function refuseOverruled(
     ? `type \`use ${quoteForShell(name)}\``
     : `unset ${variables.join(' ')}${once}`
   const flag = contextSettings.find(({env}) => env === variable)!.name
+  // With the flag, the other server gets the login of the context.
+  const leave = choice.namedBy === '--context' ? 'omit --context' : 'unset NATS_CONTEXT'
+  const orLeave = variable === 'NATS_URL' ? `${leave} or ` : ''
   throw new UsageError(
     `${choice.namedBy} ${name} and ${variable} disagree: the variable names ${used}`,
-    `to use the context, ${useContext}; to use the variable, add --${flag} "$${variable}"`,
+    `to use the context, ${useContext}; to use the variable, ${orLeave}add --${flag} "$${variable}"`,
   )
 }
 

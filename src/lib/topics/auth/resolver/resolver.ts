@@ -264,5 +264,5 @@ async function listKeys(audience: Audience): Promise<string[] | undefined> {
 const notStored = () =>
   new CliError('no server stores accounts', {
     exitCode: ExitCode.NoResponders,
-    hint: 'configure the NATS resolver: resolver: {type: full}',
+    hint: 'configure the NATS resolver: resolver: {type: full}; a memory resolver shows only an account that is in use, by its public key',
   })
