@@ -1,5 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import type {Nats, Result} from '#support/run/cli.ts'
+import {hasFix} from '#support/servers/fixes.ts'
 import {stopAndAnnounce} from '#support/servers/system.ts'
 import {
   createStreams,
@@ -136,7 +137,11 @@ function expectConservation(outcomes: Outcome[]): void {
 describe('each replica has all unread messages, or the command has warned', () => {
   test.each(Object.entries(ROWS))('%s', async (_, rows) => {
     const cluster = await startTaggedCluster()
-    const streams = await createStreams(cluster, combine(rows))
+    // On server 2.15.1, a mirror copies nothing after a cancelled move until its server restarts.
+    const stalls = ([{title}, {kind}]: [Move, Shape]) =>
+      title.endsWith('cancel-move') && kind === 'mirror' && !hasFix(cluster.servers[0]!, ['2.15.4'])
+    const combinations = combine(rows).filter((one) => !stalls(one))
+    const streams = await createStreams(cluster, combinations)
 
     const run = (stream: Stream) => (stream.move as Row).run(cluster.app, stream)
     expectConservation(await moveEach(cluster, streams, run))
