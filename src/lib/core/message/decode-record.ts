@@ -185,8 +185,16 @@ export function decodeRecordBody(field: string, body: unknown, encoding: unknown
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
 
+/** `Buffer.from` would drop a single last character. */
+function endsWithinByte(base64: string): boolean {
+  const padding = base64.endsWith('==') ? 2 : Number(base64.endsWith('='))
+  return (base64.length - padding) % 4 === 1
+}
+
 function decodeBase64(text: unknown, name: string): Buffer {
-  if (typeof text !== 'string' || !BASE64.test(text)) throw new CliError(`"${name}" is not base64`)
+  if (typeof text !== 'string' || !BASE64.test(text) || endsWithinByte(text)) {
+    throw new CliError(`"${name}" is not base64`)
+  }
   return Buffer.from(text, 'base64')
 }
 

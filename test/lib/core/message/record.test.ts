@@ -210,10 +210,17 @@ describe('records', () => {
     ['{"subject":"s","reply":1}', '"reply" is not a string'],
     ['{"subject":"s","data":"","encoding":"hex"}', '"encoding" must be'],
     ['{"subject":"s","data":"*","encoding":"base64"}', '"data" is not base64'],
+    ['{"subject":"s","data":"YWJjZ","encoding":"base64"}', '"data" is not base64'],
+    ['{"subject":"s","data":"YWJjZ==","encoding":"base64"}', '"data" is not base64'],
     ['{"subject":"s","headers":[]}', '"headers" is not an object'],
     ['{"subject":"s","headers":{"A":[1]}}', 'header "A" is not a string'],
     ['{"subject":"s","headers":{},"hdrs":"*"}', '"hdrs" is not base64'],
   ])('refuse %s', (json, problem) => {
     expect(() => decodeRecord(json)).toThrow(problem)
+  })
+
+  test.each(['YWJjZA', 'YWJjZA=', 'YWJjZA=='])('read the base64 %s', (data) => {
+    const record = decodeRecord(JSON.stringify({subject: 's', data, encoding: 'base64'}))
+    expect(String(record.data)).toBe('abcd')
   })
 })
