@@ -31,11 +31,19 @@ describe('a time without a zone', () => {
     await nats.fails(purge('2099-01-02 03:04'), 2, 'the system uses +1307', options)
   })
 
-  testOnLinux('date', 'gets one warning from other commands', async () => {
-    const line = 'stream cat ORDERS --raw --since 2020-01-02'
-    const {stdout, stderr} = await nats(line, withDate('echo +1307'))
-    expect(stderr.match(/WARNING: 2020-01-02 has no time zone/g)).toHaveLength(1)
-    expect(stdout).toBe('0\n1\n2\n3\n4\n')
+  testOnLinux('date', 'is refused by readers too, unless it has an offset', async () => {
+    const options = withDate('echo +1307')
+    for (const line of [
+      'stream cat ORDERS --raw --since 2020-01-02',
+      "consumer add ORDERS C --pull --defaults --deliver '2020-01-02 03:04'",
+    ]) {
+      await nats.fails(line, 2, 'has no time zone', options)
+    }
+    const {stdout, stderr} = await nats(
+      'stream cat ORDERS --raw --since 2020-01-02T00:00Z',
+      options,
+    )
+    expect([stdout, stderr]).toEqual(['0\n1\n2\n3\n4\n', ''])
   })
 
   testOnLinux(

@@ -60,5 +60,5 @@ export async function checkLocalTimes(
   const mayHaveDate = (word: string) => /\d{4}[-:]\d\d/.test(word)
   if (!isDeleting && !words.some(mayHaveDate)) return
   const {createZoneCheck} = await import('#core/os/time-zone.ts')
-  setLocalTimeCheck(createZoneCheck(isDeleting, reporter))
+  setLocalTimeCheck(createZoneCheck(reporter))
 }

@@ -11,11 +11,9 @@ const FILE_OR_RULE = /^(:?\/|<|[A-Za-z]{3,}[+-]?\d)/
 /**
  * Returns a function that checks whether the runtime and the system give a local time the same
  * offset. The runtime trusts the name of the link /etc/localtime, so it misses a zone that is
- * mounted over it. A difference is a warning.
- *
- * @param isDeleting whether a difference is a UsageError instead, unless TZ names a zone
+ * mounted over it. A difference is a UsageError, or a warning if TZ names a zone.
  */
-export function createZoneCheck(isDeleting: boolean, reporter: Reporter) {
+export function createZoneCheck(reporter: Reporter) {
   const checked = new Set<string>()
   return (text: string, time: Date): void => {
     if (SYSTEM !== 'linux' || checked.has(text) || checked.size >= MAX_CHECKS) return
@@ -28,8 +26,8 @@ export function createZoneCheck(isDeleting: boolean, reporter: Reporter) {
       // For a name such as TZ=Asia/Tokyo, the runtime has its own data, and is right. The system
       // differs because it lacks tzdata. Without TZ, the zone comes from a file.
       const hasZoneName = !FILE_OR_RULE.test(process.env.TZ ?? '/etc/localtime')
-      if (isDeleting && !hasZoneName) throw new UsageError(problem, hint)
-      reporter.warn(`${problem}; ${hasZoneName ? 'install tzdata, or ' : ''}${hint}`)
+      if (!hasZoneName) throw new UsageError(problem, hint)
+      reporter.warn(`${problem}; install tzdata, or ${hint}`)
     }
     checked.add(text)
   }
