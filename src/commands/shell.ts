@@ -1,10 +1,9 @@
 import {createReadStream} from 'node:fs'
-import {Readable} from 'node:stream'
 import {toUtf8} from '#core/base/decode-text.ts'
 import {CliError, Exit, ExitCode, PassedOnExit} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, readOnly} from '#core/flags/flags.ts'
-import {openStdin, readLines} from '#core/message/stdin.ts'
+import {createNoInput, openStdin, readLines} from '#core/message/stdin.ts'
 import {toExitCode} from '#core/os/signals.ts'
 import {exitProcess} from '#core/output/exit.ts'
 import type {LineEditor} from '#core/output/prompt/line-editor.ts'
@@ -47,8 +46,7 @@ export default class ShellCommand extends NatsCommand {
       flags: globalWords(this.globals),
       choice: this.connections.choice,
       // The script is read from stdin, which commands must not read.
-      openCommandInput:
-        flags.file === undefined && !isInteractive ? () => Readable.from([]) : undefined,
+      openCommandInput: flags.file === undefined && !isInteractive ? createNoInput : undefined,
       stopsAtFailure: !isInteractive && !flags['keep-going'],
       reporter: forwardTo((notice) =>
         this.editor ? this.editor.notice(notice.text) : this.reporter.report(notice),

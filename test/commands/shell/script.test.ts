@@ -15,6 +15,11 @@ describe('a script', () => {
   const script = (stdin: string, words = '', env = {}) =>
     server.nats(`shell ${words}`, {stdin, env, timeout: 20_000})
 
+  test('can put an empty value, and goes on with the next line', async () => {
+    const {stdout, code} = await script("kv put CONFIG empty ''\nkv get CONFIG empty --json\n")
+    expect([code, JSON.parse(stdout).value]).toEqual([0, ''])
+  })
+
   test('passes each long page of help on to a slow reader', async () => {
     const {stdout: page} = await server.nats('help --json')
     const line = "printf 'help --json\\nhelp --json\\n' | nats shell | { sleep 1; wc -c | xargs; }"

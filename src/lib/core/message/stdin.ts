@@ -1,4 +1,5 @@
 import {fstatSync} from 'node:fs'
+import type {Readable} from 'node:stream'
 import {followsGoClient} from '#core/base/compat.ts'
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, PAYLOAD_HINT} from '#core/base/errors.ts'
@@ -21,6 +22,14 @@ export function isStdinPipe(): boolean {
   const stats = fstatSync(0)
   return stats.isFIFO() || stats.isSocket()
 }
+
+/** The stdin of a command in a script that `nats shell` reads from the real stdin. */
+export function createNoInput(): Readable {
+  const input = process.getBuiltinModule('node:stream').Readable.from([])
+  return Object.assign(input, {isNoInput: true})
+}
+
+export const hasNoInput = (): boolean => 'isNoInput' in process.stdin
 
 /** Opens stdin until `signal` is aborted. Nothing is read before this call. */
 export function openStdin(signal?: AbortSignal): Input {

@@ -6,7 +6,7 @@ import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {resolveFileBody} from '#core/message/body-notes.ts'
-import {isStdinPipe, openStdin, readBody} from '#core/message/stdin.ts'
+import {hasNoInput, isStdinPipe, openStdin, readBody} from '#core/message/stdin.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isInputTerminal} from '#core/output/terminal.ts'
 import {checkNewKey, isStandardKey} from './entry.ts'
@@ -43,6 +43,8 @@ export async function readValue(
   {onlyCreates = false} = {},
 ) {
   if (isLiteral(args.value)) return Buffer.from(resolveFileBody(args.value, 'stdin'))
+
+  if (args.value === '' && hasNoInput()) return Buffer.alloc(0)
 
   const isStrict = !followsGoClient()
   if (isStrict && args.value === '') refuseOpenInput()
