@@ -1,5 +1,5 @@
 // In a pipe, /dev/stdout gets the data and no status line, like `-`.
-import {expect} from 'vitest'
+import {expect, test} from 'vitest'
 import {place} from '#support/fixtures/auth-store.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {testWithDevice} from '#support/linux.ts'
@@ -70,3 +70,10 @@ testWithDevice(
     expect(JSON.parse(stdout)).toHaveProperty('outcomes')
   },
 )
+
+test('auth init ends after it has written the configuration to a pipe', async () => {
+  const line =
+    'mkfifo pipe; cat pipe > saved & nats auth init O --force --output pipe; wait; cat saved'
+  const {stdout, code} = await nats.shell(line, {cwd: temporaryFolder()})
+  expect([code, stdout]).toEqual([0, expect.stringContaining('resolver')])
+})

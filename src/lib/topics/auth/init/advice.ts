@@ -1,5 +1,5 @@
 import {quoteForShell, shellLine} from '#core/base/text.ts'
-import {isStdout, readNamedText} from '#core/os/files.ts'
+import {isStdout, readNamedText, statIfExists} from '#core/os/files.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import type {Part, Setup} from './setup.ts'
 
@@ -25,8 +25,8 @@ export function listNextSteps(operatorName: string, configFile: string, urls: st
   const portFlag = renderPortFlag(urls)
   const trial = shellLine`nats server run --operator ${operatorName}`
   // An existing file is kept, and may have no folder. Beside one, the flag is a fatal error.
-  const lacksFolder =
-    !isStdout(configFile) && !/^[^#\n]*store_?dir/im.test(readNamedText(configFile))
+  const isFile = !isStdout(configFile) && statIfExists(configFile)?.isFile()
+  const lacksFolder = isFile && !/^[^#\n]*store_?dir/im.test(readNamedText(configFile))
   const storeFlag = lacksFolder ? ' --store_dir data' : ''
   return [
     `start a server with it: nats-server -c ${file}${storeFlag}${portFlag}, or to try it: ${trial}${portFlag}`,
