@@ -92,6 +92,18 @@ test.each(['--jetstream', ''])('a schedule in headers is refused too, with "%s"'
   expect(await nats(line)).toMatchObject({code: 0})
 })
 
+test('a schedule in a record is refused too, and needs --jetstream', async () => {
+  const headers = {'Nats-Schedule': '@every 1h', 'Nats-Schedule-Target': 's.due'}
+  const record = (subject: string) => ({stdin: JSON.stringify({subject, data: 'x', headers})})
+  await client.storeNumbers('s.jobs', 2)
+  await nats.fails('pub --ndjson --jetstream', 8, 'Nats-Rollup:sub', record('s.jobs'))
+  await nats.fails('pub --ndjson', 2, 'add --jetstream', record('s.jobs'))
+  expect(await read('s.jobs')).toBe('0\n1\n')
+
+  expect((await nats('pub --ndjson --jetstream', record('s.own'))).code).toBe(0)
+  expect(await read('s.own')).toBe('x\n')
+})
+
 test('an expected sequence of the user skips the check', async () => {
   await client.storeNumbers('s.expected', 1)
   const {state} = await client.api('STREAM.INFO.S')

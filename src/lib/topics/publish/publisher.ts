@@ -31,6 +31,8 @@ type PublishAllOptions = Pacing & {
   /** Whether it is one body with so many copies that only a summary is printed. */
   isBulk: boolean
   progress?: {update(done: number): void}
+  /** Throws for a message that must not be sent. */
+  check?(message: Outgoing): void
 }
 
 /**
@@ -94,6 +96,7 @@ export class Publisher {
     for await (const bodies of composer.readBodies(() => openStdin(signal), this.maxPayload)) {
       for (const message of composer.createMessages(bodies, count)) {
         signal.throwIfAborted()
+        options.check?.(message)
         const wait = getDelay(message)
         if (wait > 0) await this.confirmAndPause(wait)
         if (!isConnected(this.nc)) await this.waitForReconnect()

@@ -48,6 +48,10 @@ export class ScheduleGuard {
     this.reporter = reporter
   }
 
+  isPending(subject: string): boolean {
+    return this.pending.has(subject)
+  }
+
   /** Waits for the pending schedule of a subject, or without a subject for all pending ones. */
   waitForFinalAnswers(subject?: string): Promise<unknown> {
     const all = subject === undefined ? [...this.pending.values()] : [this.pending.get(subject)]

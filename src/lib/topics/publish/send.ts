@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '#core/base/errors.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import {announceStdin} from '#core/message/body-notes.ts'
 import type {Composer} from '#core/message/composer.ts'
@@ -7,7 +8,7 @@ import type {Outgoing} from '#core/message/outgoing.ts'
 import {counted, duration, formatNumber} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {MAX_LOGGED_MESSAGES, type PublishFlags} from './flags.ts'
+import {isGuardedSchedule, MAX_LOGGED_MESSAGES, type PublishFlags} from './flags.ts'
 import {Publisher} from './publisher.ts'
 
 type SendOptions = {
@@ -51,7 +52,8 @@ export async function publishCore(
   const started = performance.now()
   const progress = isBulk && !flags.quiet ? new Progress(flags.count) : undefined
   try {
-    await publisher.publishAll(composer, {...flags, isBulk, progress})
+    const check = flags.ndjson ? (message: Outgoing) => refuseSchedule(message, flags) : undefined
+    await publisher.publishAll(composer, {...flags, isBulk, progress, check})
   } catch (error) {
     progress?.finish()
     if (publisher.messages === 0 && !signal.aborted) throw error
@@ -69,6 +71,15 @@ export async function publishCore(
   }
 
   return {messages, bytes, elapsed: Math.round(elapsed * NS_PER_MS)}
+}
+
+/** Only an acknowledgement shows whether a schedule would delete the messages of its subject. */
+function refuseSchedule({subject, headers}: Outgoing, flags: PublishFlags): void {
+  if (!headers || !isGuardedSchedule(headers, flags)) return
+  throw new UsageError(
+    `the record for ${quote(subject)} is a schedule, which could delete other messages on its subject`,
+    'add --jetstream, which checks that',
+  )
 }
 
 /** After some messages were published, the exit code is 9 unless it is more specific. */

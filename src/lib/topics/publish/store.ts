@@ -152,9 +152,9 @@ class StoreRun {
     this.signal = signal
     this.unit = chooseUnit(composer, flags)
     this.refusals = new Refusals(this.unit)
-    this.scheduleGuard = needsScheduleGuard(flags)
-      ? new ScheduleGuard(api, output.reporter)
-      : undefined
+    // Each record of --ndjson has its own headers.
+    const mayHaveSchedules = flags.ndjson || needsScheduleGuard(flags)
+    this.scheduleGuard = mayHaveSchedules ? new ScheduleGuard(api, output.reporter) : undefined
     this.isBulk = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isBulk && !flags.quiet ? new Progress(flags.count) : undefined
     this.maxPayload = getServerInfo(api.connection).max_payload
@@ -230,7 +230,7 @@ class StoreRun {
     for (const message of messages) {
       const wait = getDelay(message)
       if (wait > 0) await delay(wait, interruptedOrRefused)
-      if (scheduleGuard) await this.waitForSchedules(message.subject)
+      if (scheduleGuard?.isPending(message.subject)) await this.waitForSchedules(message.subject)
       if (publisher.full) await publisher.ready()
       if (outputBusy()) await waitForOutput(interruptedOrRefused)
       if (interruptedOrRefused.aborted) return
