@@ -234,24 +234,24 @@ describe.each(['pull', 'push'] as const)('-T without acknowledgements on a %s co
     )
     return (flags: string) => nats(`sub --stream ${stream} --durable C -T ${flags}`)
   }
-  const WARNING = /WARNING: .* has 6 more messages, .* run: nats (.*)/
+  const UNREAD = /error: .* has 6 more messages, .*\n.* run: nats (.*)/
 
   test.each(['--no-ack --raw', '--no-ack --json', '--no-ack --count 8', '--report-subjects'])(
     'stops at max ack pending with %s, and names a command for the whole backlog',
     async (flags) => {
       const {stderr, code} = await (await createReader(4))(flags)
-      expect({stderr, code}).toEqual({stderr: expect.stringMatching(WARNING), code: 0})
-      expect((await nats(`${WARNING.exec(stderr)![1]} --raw`)).stdout).toBe(numbers(10))
+      expect({stderr, code}).toEqual({stderr: expect.stringMatching(UNREAD), code: 9})
+      expect((await nats(`${UNREAD.exec(stderr)![1]} --raw`)).stdout).toBe(numbers(10))
     },
   )
 
   test('does not wait for the redelivery of messages that are already pending', async () => {
     const read = await createReader(4)
-    expect((await read('--no-ack --count 1')).stderr).not.toContain('WARNING')
-    expect(await read('--no-ack')).toMatchObject({stderr: expect.stringMatching(WARNING), code: 0})
+    expect((await read('--no-ack --count 1')).code).toBe(0)
+    expect(await read('--no-ack')).toMatchObject({stderr: expect.stringMatching(UNREAD), code: 9})
   })
 
-  test('does not warn if the consumer has no messages left', async () => {
+  test('succeeds if the consumer has no messages left', async () => {
     const read = await createReader(4)
     expect((await read('--raw --ack')).stdout).toBe(numbers(10))
 
@@ -265,9 +265,39 @@ describe.each(['pull', 'push'] as const)('-T without acknowledgements on a %s co
     [-1, '--no-ack'],
     [4, '--ack'],
   ])('reads everything with a max ack pending of %d and %s', async (max, flag) => {
-    const {stdout, stderr} = await (await createReader(max))(`--raw ${flag}`)
-    expect(stdout).toBe(numbers(10))
+    const {stdout, stderr, code} = await (await createReader(max))(`--raw ${flag}`)
+    expect([stdout, code]).toEqual([numbers(10), 0])
     expect(stderr).not.toContain('WARNING')
+  })
+})
+
+describe.each(['--report-subjects', '--report-subscriptions'])('counting with %s', (flag) => {
+  let streams = 0
+  async function prepare(retention: string, config: object) {
+    const name = `COUNTED${flag}${++streams}`
+    await client.createStream(name, {retention})
+    const request = {stream_name: name, config: {durable_name: 'C', ...config}}
+    await client.api(`CONSUMER.DURABLE.CREATE.${name}.C`, request)
+    await client.storeNumbers(`${name.toLowerCase()}.a`, 10)
+    return {name, line: `sub --stream ${name} --durable C -T ${flag}`}
+  }
+
+  test.each([
+    ['workqueue', {ack_policy: 'explicit', max_deliver: 1}, 'use up the only delivery'],
+    ['interest', {ack_policy: 'none'}, 'deletes delivered messages that are only counted'],
+  ])('is refused with the retention %s and %j', async (retention, config, error) => {
+    const {name, line} = await prepare(retention, config)
+    await nats.fails(line, 2, error)
+    expect((await client.api(`CONSUMER.INFO.${name}.C`)).num_pending).toBe(10)
+  })
+
+  test.each([
+    ['workqueue', {ack_policy: 'explicit', max_deliver: 2}],
+    ['limits', {ack_policy: 'none'}],
+  ])('keeps all messages with the retention %s and %j', async (retention, config) => {
+    const {name, line} = await prepare(retention, config)
+    expect(await nats(line)).toMatchObject({code: 0, stdout: expect.stringMatching(/\b10\b/)})
+    expect((await client.api(`STREAM.INFO.${name}`)).state.messages).toBe(10)
   })
 })
 

@@ -16,6 +16,7 @@ export async function refuseIfDeliveryDeletes(
   api: JetStreamApi,
   {stream_name: stream, name, config}: ConsumerInfo,
   reporter: Reporter,
+  {onlyCounts = false} = {},
 ): Promise<void> {
   if (config.ack_policy !== 'none') return
   const title = `Consumer ${stream} > ${name}`
@@ -26,8 +27,11 @@ export async function refuseIfDeliveryDeletes(
   }
   if (!settings || settings.config.retention === 'limits') return
 
-  const problem = `${title}: its ack policy is none, so the stream deletes delivered messages despite --no-ack`
-  const advice = `\`${shellLine`nats stream cat ${stream}`}\` reads without consuming`
-  if (!followsGoClient()) throw new UsageError(problem, `${advice}; to consume, omit --no-ack`)
+  const despite = onlyCounts ? 'that are only counted' : 'despite --no-ack'
+  const problem = `${title}: its ack policy is none, so the stream deletes delivered messages ${despite}`
+  const advice = onlyCounts
+    ? 'omit --durable'
+    : `\`${shellLine`nats stream cat ${stream}`}\` reads without consuming; to consume, omit --no-ack`
+  if (!followsGoClient()) throw new UsageError(problem, advice)
   reporter.warn(`${problem}; ${advice}`)
 }

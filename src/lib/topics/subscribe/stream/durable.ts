@@ -2,7 +2,7 @@
 // messages (`readDurable`). An `Intake` counts the messages and passes them on to the output.
 // A reader that does not acknowledge may never reach the last message: the consumer is blocked at
 // its max ack pending, and repeats messages after its ack wait.
-import {UsageError} from '#core/base/errors.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
@@ -62,9 +62,18 @@ export async function openDurable(
       'use another consumer, or nats backup stream',
     )
   }
-  if (flags.ack === false) await refuseIfDeliveryDeletes(api, info, reporter)
+  const onlyCounts = onlyCountsMessages(flags)
+  if (flags.ack === false || onlyCounts) {
+    await refuseIfDeliveryDeletes(api, info, reporter, {onlyCounts})
+  }
+  if (onlyCounts && info.config.max_deliver === 1) {
+    throw new UsageError(
+      `counting would use up the only delivery of the messages of ${stream} > ${name}`,
+      'omit --durable',
+    )
+  }
 
-  const acknowledged = expectsAcks && flags.ack !== false && !onlyCountsMessages(flags)
+  const acknowledged = expectsAcks && flags.ack !== false && !onlyCounts
   const subscribing = `Subscribing to JetStream Stream "${stream}" using`
   if (existing) {
     reporter.notice(`${subscribing} ${describeExisting(existing, name)}`)
@@ -128,12 +137,11 @@ export function limitToMaxAckPending({config}: ConsumerInfo, count: number): num
   return !hasLimit || isWithinLimit ? count : maxAckPending
 }
 
-/** Warns if a read without acknowledgements has ended before the last message. */
-export async function warnOfUnread(
+/** @throws CliError (9) if a read without acknowledgements has ended before the last message */
+export async function failIfUnread(
   api: JetStreamApi,
   {stream_name: stream, name}: ConsumerInfo,
   {received, pending}: Intake,
-  reporter: Reporter,
 ): Promise<void> {
   if (received > 0 && pending === 0) return
 
@@ -142,8 +150,12 @@ export async function warnOfUnread(
   const unread = current?.num_pending ?? pending
   if (unread === 0) return
 
-  reporter.warn(
-    `Consumer ${stream} > ${name} has ${counted(unread, 'more message')}, but without acknowledgements, reading ends at its max ack pending or ack wait; to read the whole backlog without consuming it, run: ${shellLine`nats stream cat ${stream} --consumer ${name}`}`,
+  throw new CliError(
+    `Consumer ${stream} > ${name} has ${counted(unread, 'more message')}, but without acknowledgements, reading ends at its max ack pending or ack wait`,
+    {
+      exitCode: ExitCode.Partial,
+      hint: `to read the whole backlog without consuming it, run: ${shellLine`nats stream cat ${stream} --consumer ${name}`}`,
+    },
   )
 }
 

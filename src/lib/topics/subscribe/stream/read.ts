@@ -39,7 +39,7 @@ async function readFromConsumer(
   consumer: string,
   {flags, sink, limits, interrupt, reporter}: ReadOptions,
 ): Promise<void> {
-  const {checkPushCount, limitToMaxAckPending, openDurable, readDurable, warnOfUnread} =
+  const {checkPushCount, failIfUnread, limitToMaxAckPending, openDurable, readDurable} =
     await import('./durable.ts')
   checkName('consumer', consumer)
   const {info, acknowledged, leavesPending} = await openDurable(
@@ -80,7 +80,7 @@ async function readFromConsumer(
   await intake.end()
 
   const wantsMore = !interrupt.aborted && intake.received < (limits.count || Infinity)
-  if (untilBlocked && wantsMore) await warnOfUnread(api, info, intake, reporter)
+  if (untilBlocked && wantsMore) await failIfUnread(api, info, intake)
 }
 
 /** Reads with a temporary consumer, or with --direct without one. */
