@@ -1,11 +1,9 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
-import {MAX_APPLY_BYTES} from '#core/base/limits.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, force, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {makeFolder} from '#core/os/files.ts'
 import {writeReport} from '#core/os/output-file.ts'
-import {bytes} from '#core/output/human.ts'
 import {describeUnknown} from '#topics/apply/export/essential.ts'
 import {chooseExportFormat, splitIntoFiles} from '#topics/apply/export/export-files.ts'
 import {
@@ -16,6 +14,7 @@ import {
   readWritten,
 } from '#topics/apply/export/export-replaced.ts'
 import {describeStored, readStored} from '#topics/apply/export/stored.ts'
+import {findSizeProblem, SPLIT_HINT} from '#topics/apply/read/size.ts'
 
 const FORMATS = ['nats', 'kubernetes'] as const
 
@@ -105,11 +104,8 @@ export default class Export extends NatsCommand {
 
   /** Warns if `apply` would refuse a text, and returns it. */
   private checkSize(name: string, text: string): string {
-    if (Buffer.byteLength(text) > MAX_APPLY_BYTES) {
-      this.warn(
-        `${name} is larger than the ${bytes(MAX_APPLY_BYTES)} that apply reads; --output FOLDER/ writes a file for each stream`,
-      )
-    }
+    const problem = findSizeProblem(text)
+    if (problem) this.warn(`${name} ${problem}, so apply will refuse it; ${SPLIT_HINT}`)
     return text
   }
 

@@ -25,7 +25,7 @@ function withFile(name: string, size: number) {
 
 test.each([
   ['bench compare large', 'large', 128],
-  ['diff -f large', 'large', 4],
+  ['diff -f large', 'large', 16],
   ['server run --config large', 'large', 16],
   ['rtt --server tls://127.0.0.1:1', 'large', 16],
   ['rtt', '.config/nats/context.txt', 16],
@@ -64,12 +64,28 @@ test('a protocol line must end', () => {
   expect(() => scanner.parse(part)).toThrow('more than 1 MiB')
 })
 
+test('an entry of an archive is refused if its checksum is wrong', async () => {
+  const archive = await writeArchive({'misc/audit_gather_metadata.json': '{}'})
+  const bytes = readFileSync(archive)
+  bytes[bytes.indexOf('PK\x01\x02', 0, 'latin1') + 16]! ^= 1
+  writeFileSync(archive, bytes)
+  await nats.fails(`audit analyze ${archive}`, 1, 'is damaged: wrong checksum')
+})
+
 test('export warns of a file that apply would refuse', async () => {
-  const metadata = {text: 'a'.repeat(100_000)}
-  for (let i = 0; i < 43; i++) await createStream(`S${i}`, {metadata})
+  const metadata = {text: 'a,'.repeat(50_000)}
+  for (let i = 0; i < 21; i++) await createStream(`S${i}`, {metadata})
   const cwd = temporaryFolder()
-  expect((await nats('export', {cwd})).stderr).toContain('4.0 MiB that apply reads')
-  expect((await nats('export --output all/', {cwd})).stderr).not.toContain('apply reads')
+  expect((await nats('export', {cwd})).stderr).toContain('values, so apply will refuse')
+  expect((await nats('export --output all/', {cwd})).stderr).not.toContain('refuse')
+  expect((await nats('diff all', {cwd})).code).toBe(0)
+})
+
+test('the files of all values are limited together', async () => {
+  const options = withFile('value', 64 * MIB)
+  const keys = Object.fromEntries(Array.from({length: 17}, (_, i) => [`k${i}`, {file: 'value'}]))
+  const stdin = JSON.stringify({buckets: [{name: 'LARGE', keys}]})
+  await nats.fails('diff -f -', 2, 'larger than 1 GiB', {...options, stdin, alone: true})
 })
 
 test('the shell works without a history that is too large', async () => {

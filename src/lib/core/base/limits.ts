@@ -45,8 +45,5 @@ export const MAX_LISTED_CONSUMERS = 4096
  */
 export const getPageOverlap = (pageSize: number): number => Math.min(128, Math.floor(pageSize / 8))
 
-/** The size of a file for `apply`. Each MiB of YAML takes seconds, and up to 350 MB of memory. */
-export const MAX_APPLY_BYTES = 4 * 2 ** 20
-
 /** Bytes of messages that are requested at the same time; well below `max_pending`, also in base64. */
 export const MAX_REQUESTED_BYTES = 16 * 1024 * 1024

@@ -3,7 +3,9 @@
 // named one. `open` indexes these paths and reads the metadata. `ask` reads the files of one kind.
 // It returns a fault for each server whose response is an error, or is missing from the archive.
 
+import {buffer} from 'node:stream/consumers'
 import {promisify} from 'node:util'
+import {crc32} from 'node:zlib'
 import yauzl, {type Entry, type ZipFile} from 'yauzl'
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
@@ -313,9 +315,13 @@ export class Archive implements Servers {
       this.zip,
       entry,
     )
-    const chunks: Buffer[] = []
-    for await (const chunk of stream) chunks.push(chunk as Buffer)
-    return Buffer.concat(chunks)
+    const data = await buffer(stream)
+    if (crc32(data) !== entry.crc32) {
+      throw new CliError(`${quote(entry.fileName)} in the archive is damaged: wrong checksum`, {
+        hint: 'copy the archive again, or make a new one with `nats audit gather`',
+      })
+    }
+    return data
   }
 }
 

@@ -1,7 +1,6 @@
 import {dirname, resolve} from 'node:path'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {isObject, type Json} from '#core/base/json.ts'
-import {MAX_APPLY_BYTES} from '#core/base/limits.ts'
 import {quote} from '#core/base/text.ts'
 import {YamlDocument} from '#core/documents/yaml.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
@@ -19,6 +18,7 @@ import {type FileReading, listsNoStreams, readRoot} from './format.ts'
 import {type Keys, MAX_VALUE_SIZE} from './keys.ts'
 import {describeOverrides} from './overrides.ts'
 import {type FileCandidate, selectFiles} from './select-files.ts'
+import {findSizeProblem, MAX_FILE_BYTES, MAX_VALUE_FILES_BYTES, SPLIT_HINT} from './size.ts'
 import {selectTarget} from './targets.ts'
 import type {Protection} from './values.ts'
 
@@ -56,6 +56,8 @@ type Options = {
   mayBeEmpty?: boolean
   /** Receives the paths of files with values of keys. */
   opened?: (file: string) => void
+  /** Adds up the sizes of those files. */
+  valueFiles?: {bytes: number}
 }
 
 /**
@@ -67,9 +69,10 @@ type Options = {
  */
 export async function readManifests(paths: string[], options: Options): Promise<Wanted> {
   const candidates: ParsedFile[] = []
+  const reading = {...options, valueFiles: {bytes: 0}}
   for (const [argument, path] of paths.entries()) {
     for (const file of expandPath(path)) {
-      candidates.push(await readCandidate(file, path, argument, options))
+      candidates.push(await readCandidate(file, path, argument, reading))
     }
   }
 
@@ -143,7 +146,7 @@ async function readCandidate(
   }
 
   try {
-    const text = await readInputText(file, {name: inputName(file), maxSize: MAX_APPLY_BYTES})
+    const text = await readInputText(file, {name: inputName(file), maxSize: MAX_FILE_BYTES})
     const {declarations, problems, listsNoStreams} = readFile(text, file, {
       ...options,
       opened,
@@ -175,19 +178,29 @@ const isTemplate = (text: string) =>
 export function readFile(
   text: string,
   file: string,
-  {env, reporter, context, opened}: Options,
+  {env, reporter, context, opened, valueFiles = {bytes: 0}}: Options,
 ): {
   declarations: Omit<LocatedDeclaration, 'file' | 'argument'>[]
   problems: string[]
   listsNoStreams?: boolean
 } {
   const shown = file === '-' ? 'stdin' : file
+  const sizeProblem = findSizeProblem(text)
+  if (sizeProblem) return {declarations: [], problems: [`${shown} ${sizeProblem}; ${SPLIT_HINT}`]}
+
   try {
     const document = YamlDocument.ofMany(text, shown, HINT)
     const readBytes = (path: string) => {
       const target = resolve(file === '-' ? '.' : dirname(file), path)
       opened?.(target)
-      return readNamedBytes(target, {name: quote(path), maxSize: MAX_VALUE_SIZE})
+      if (valueFiles.bytes <= MAX_VALUE_FILES_BYTES) {
+        const bytes = readNamedBytes(target, {name: quote(path), maxSize: MAX_VALUE_SIZE})
+        valueFiles.bytes += bytes.length
+        if (valueFiles.bytes <= MAX_VALUE_FILES_BYTES) return bytes
+      }
+      throw new UsageError(
+        'the files of all values are larger than 1 GiB; apply them in several runs',
+      )
     }
 
     const source: FileReading = {

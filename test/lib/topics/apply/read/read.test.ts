@@ -484,10 +484,23 @@ streams:
     ])
   })
 
-  test('refuses a file above 4 MiB at once', async () => {
-    await expect(read(`streams: [${'a'.repeat(4 * 2 ** 20)}]`)).rejects.toThrow(
-      'is too large: the maximum is 4 MiB',
+  test('refuses a file above 16 MiB at once', async () => {
+    await expect(read(`streams: [${'a'.repeat(16 * 2 ** 20)}]`)).rejects.toThrow(
+      'is too large: the maximum is 16 MiB',
     )
+  })
+
+  test.each(['1,', '1\n', '1\r\n', '1\r', '[]', '- ', 'a: '])(
+    'refuses a million values with %j at once',
+    async (value) => {
+      const {error} = await read(`x-list: [${value.repeat(1_000_001)}]`)
+      expect(error).toContain('has more than 1,000,000 values; split it')
+    },
+  )
+
+  test('reads a file above 4 MiB', async () => {
+    const {error} = await read(`${`# ${'a'.repeat(1024)}\n`.repeat(5000)}streams: [{name: A}]`)
+    expect(error).toBeUndefined()
   })
 })
 
