@@ -59,5 +59,7 @@ test('a consumer can be repeated with settings that the server has chosen', asyn
     line,
   ])
   expect((await nats(line)).code).toBe(0)
-  expect((await nats(`${line} --dry-run`)).code).toBe(10)
+  await nats.fails(`${line} --dry-run`, 0, 'exists with this configuration')
+  expect((await nats(`${line} --description new --defaults --dry-run`)).code).toBe(10)
+  expect((await nats(`${line.replace(' C ', ' D ')} --dry-run`)).code).toBe(10)
 })

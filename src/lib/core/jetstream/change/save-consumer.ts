@@ -6,7 +6,7 @@
 // looks for that consumer, and shows what it would replace. If it uses defaults that nobody chose
 // (`assumesDefaults`), it refuses to replace anything. Servers since 2.10 can refuse that
 // themselves, if the request has the action `create` (`consumerActions`).
-import {CliError, ExitCode} from '#core/base/errors.ts'
+import {CliError, Exit, ExitCode} from '#core/base/errors.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {ApiError, hasErrorCode, ifFound, withErrorPrefix} from '../api/api-error.ts'
 import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
@@ -67,6 +67,11 @@ export async function addConsumer(
   const wouldEndPause = ({field, new: until}: Difference) => field === 'pause_until' && !until
   const differences = compared.filter((difference) => !wouldEndPause(difference))
   if (assumesDefaults) await refuseIfDifferent(api, wanted, differences, flags)
+
+  if (existing && differences.length === 0 && flags['dry-run']) {
+    api.reporter.inform(`Consumer ${stream} > ${existing.name} exists with this configuration`)
+    throw new Exit(ExitCode.Done, {dry_run: true})
+  }
 
   const forecast = await forecastSavedConsumer(api, stream, config, existing)
   const isChanged = differences.length > 0 && !assumesDefaults
