@@ -275,7 +275,12 @@ export class PendingBackup {
       writeFileSync(draft, `${toJson(description, 2)}\n`)
       await withLock(join(folder, LOCK), () => {
         const old = readOwnBackup(folder, description.config.name)
-        if (old && isCreatedAgain(old.state, description.state, created)) {
+        // A mirror keeps the times of its origin, so its messages can be older than it is. Its
+        // creation says something only if that came after the old backup was written.
+        const savedAt = statIfExists(join(folder, DESCRIPTION))?.mtimeMs ?? 0
+        const isOldMirror = description.config.mirror && Date.parse(created ?? '') < savedAt
+        const since = isOldMirror ? undefined : created
+        if (old && isCreatedAgain(old.state, description.state, since)) {
           this.keep(old, description.state, reporter)
         }
         const replaced = describeBackup(folder)
