@@ -40,7 +40,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
     const printing = await this.codecs.printing(flags, 'entry')
     if (hasWildcard(key)) return this.getMany(bucket, key, flags, printing)
 
-    const {entry: found, timeout} = await readShownValue(
+    const {entry: found, doubt} = await readShownValue(
       await this.jetstream(),
       bucket,
       key,
@@ -54,8 +54,8 @@ For a key with wildcards the newest value of each matching key is shown; with --
     else this.log(() => renderEntry(entry))
 
     decoder?.finish(toRecord(entry))
-    if (timeout) {
-      throw new CliError(`${timeout.message}: ${FROM_REPLICA}`, {
+    if (doubt) {
+      throw new CliError(`${doubt}: ${FROM_REPLICA}`, {
         exitCode: ExitCode.Partial,
         result: toRecord(entry),
       })

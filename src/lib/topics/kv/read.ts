@@ -3,11 +3,12 @@ import {findSimilarIgnoringCase} from '#core/base/flag-words.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {isTemporary} from '#core/jetstream/api/api-error.ts'
 import {LargeResponseError} from '#core/jetstream/api/response-size.ts'
 import {toStreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
-import {getFromReplica} from '#core/jetstream/read/get.ts'
+import {getFromReplica, isFromMirror} from '#core/jetstream/read/get.ts'
 import {type Fetched, Getter} from '#core/jetstream/read/getter.ts'
 import {prepareGet} from '#core/jetstream/read/prepare-get.ts'
 import type {MessageQuery} from '#core/jetstream/read/stored-message.ts'
@@ -34,7 +35,7 @@ export const getValue = async (
  * Like `getValue`, for commands that only show the value: without a leader, it is read from a
  * replica or a mirror.
  *
- * @returns with `timeout` if the bucket has not answered, so that the entry may be old
+ * @returns with `doubt` if the bucket itself has not answered, so that the entry may be old
  * @throws as Bucket.open and getValue
  */
 export async function readShownValue(
@@ -42,7 +43,7 @@ export async function readShownValue(
   name: string,
   key: string,
   revision: Integer = 0,
-): Promise<{entry: Entry; timeout?: CliError}> {
+): Promise<{entry: Entry; doubt?: string}> {
   // To save a round trip, the get is sent together with the request for the bucket's information.
   // So it has to assume that the keys have the prefix of an ordinary bucket.
   const assumed = Bucket.assume(api, name)
@@ -55,21 +56,28 @@ export async function readShownValue(
     // A mirror has the subjects of its origin, so the get that was sent is of no use.
     if (bucket.prefix !== assumed.prefix) return {entry: await getValue(bucket, key, revision)}
 
-    const found = await awaitEntry(bucket, get())
+    const getting = get()
+    const found = await awaitEntry(bucket, getting)
     const mirror = found || info ? undefined : await findAsMirror(assumed, key)
     if (mirror) return {entry: await getValue(mirror, key, revision)}
-    return {entry: requireValue(bucket, found, key, revision)}
+
+    const entry = requireValue(bucket, found, key, revision)
+    // --minimal-requests asks for the nearest copy.
+    const isCopy = isFromMirror(bucket.stream, await getting) && !api.hasMinimalRequests
+    return {entry, doubt: isCopy ? `only a mirror of bucket ${name} has answered` : undefined}
   } catch (error) {
-    // A stream without a leader does not respond. A response that is too large for a leaf node also
-    // ends in a timeout, but has nothing to do with the leader.
-    if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
+    // A stream without a leader does not respond. If the cluster has no leader either, the error is
+    // a temporary one. A response that is too large for a leaf node also ends in a timeout, but has
+    // nothing to do with the leader.
+    if (!(error instanceof CliError)) throw error
+    if (error.exitCode !== ExitCode.Timeout && !isTemporary(error)) throw error
     if (error instanceof LargeResponseError) throw error
     const found = await awaitEntry(assumed, getFromReplica(api, assumed.stream, query)).catch(
       () => undefined,
     )
     // A replica that is behind cannot show that a key is missing.
     if (found?.key !== key || found.operation !== 'PUT') throw error
-    return {entry: found, timeout: error}
+    return {entry: found, doubt: error.message}
   }
 }
 
@@ -132,7 +140,7 @@ async function suggestKey(bucket: Bucket, key: string): Promise<string | undefin
 const getters = new WeakMap<Bucket, Getter>()
 
 function getEntry(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
-  const {api, stream, info} = bucket
+  const {api, stream, leaderInfo: info} = bucket
   const getter =
     getters.get(bucket) ?? new Getter({api, stream, state: info && toStreamSummary(info)})
   getters.set(bucket, getter)

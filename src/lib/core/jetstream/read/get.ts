@@ -10,7 +10,7 @@ import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
 import {infoWithDeleted} from '../api/stream-details.ts'
 import {type StreamSummary, stateFromLeader, toStreamSummary} from '../api/stream-state.ts'
 import type {StreamInfo} from '../api/streams.ts'
-import {getDirect, toStoredMessage} from './direct-message.ts'
+import {type DirectMessage, getDirect, toStoredMessage} from './direct-message.ts'
 import {type MessageQuery, requestMessage} from './stored-message.ts'
 
 const OBJECT_METADATA = /^\$O\.[^.]+\.M\./
@@ -67,8 +67,9 @@ export async function getAvailableMessage(
 
   // The message is wrapped in an object, because undefined stands for a missing permission here.
   const direct = await api.ifPermitted(async (api) => ({
-    message: await getFromReplica(api, stream, query, state),
+    message: await avoidMirrors(stream, () => getFromReplica(api, stream, query, state)),
   }))
+  if (isFromMirror(stream, direct?.message)) throw refusal
   // A user without the permission can only wait for the election.
   if (!direct) return getMessage(api, stream, query, state)
   warnOfReplica(api.reporter, refusal)
@@ -101,6 +102,26 @@ class DirectFallback {
     this.isPossible = Boolean(state?.leader && state.allowsDirect)
     return false
   }
+}
+
+/** With three mirrors beside one replica, this many answers in a row are all theirs once in 10,000. */
+const MAX_MIRROR_ANSWERS = 32
+
+/** A mirror answers the direct gets of its origin too, and keeps what the origin has purged. */
+export const isFromMirror = (stream: string, message?: {stream?: string}): boolean =>
+  message?.stream !== undefined && message.stream !== stream
+
+/** Repeats a direct get while a mirror answers. The last answer can still be that of a mirror. */
+export async function avoidMirrors(
+  stream: string,
+  send: () => Promise<DirectMessage | undefined>,
+  first = send(),
+): Promise<DirectMessage | undefined> {
+  let message = await first
+  for (let count = 1; count < MAX_MIRROR_ANSWERS && isFromMirror(stream, message); count++) {
+    message = await send()
+  }
+  return message
 }
 
 export const FROM_REPLICA = 'the value comes from a replica, and may be outdated'

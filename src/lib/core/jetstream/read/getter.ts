@@ -5,13 +5,15 @@
 //    With --minimal-requests, always begin like this, and use any response.
 // 2. Ask the leader. Once step 1 has failed, later gets begin here. While the cluster has no meta
 //    leader, servers refuse this, and a direct get replaces it with a warning.
-// 3. If the user may not ask the leader, use a direct get, even if the response may be old.
+// 3. If the user may not ask the leader, use a direct get, even if the response may be old. Ask
+//    again if a mirror responds.
 
 import {getLink} from '#core/wire/link.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {DirectCheck} from './direct-check.ts'
 import {type DirectMessage, storedToFrame} from './direct-message.ts'
+import {avoidMirrors, isFromMirror} from './get.ts'
 import {
   askLeaderOrReplica,
   askOnlyLeader,
@@ -26,7 +28,13 @@ import type {MessageQuery, StoredMessage} from './stored-message.ts'
 const DIRECT_ATTEMPTS = 8
 
 /** A message that was read with a get, in the form of a received one. `time` is RFC 3339. */
-export type Fetched = {frame: Frame; delivered: Delivered; time: string}
+export type Fetched = {
+  frame: Frame
+  delivered: Delivered
+  time: string
+  /** The stream that has answered a direct get. */
+  stream?: string
+}
 
 /** `isCurrent` is true if it is certain that the stream's only server would respond the same. */
 type DirectAnswer = {message?: DirectMessage; isCurrent: boolean}
@@ -49,6 +57,7 @@ export class Getter {
   private prefersLeader = false
   /** Whether a direct get has ever had a response, so that it is known to be permitted. */
   private hasDirectAnswer = false
+  private reachesOnlyMirror = false
   /** Resolves when the first get has ended. */
   private firstGet: Promise<unknown> | undefined
 
@@ -95,12 +104,23 @@ export class Getter {
     } catch (error) {
       if (!isDeniedOrAbsent(api, error) || !allowsDirect || this.needsCurrent) throw error
 
-      const asked = this.askDirect(query, sent)
+      const asked = this.askDirect(query, {direct: this.sendToStream(query, sent)})
       // If direct gets have worked before, their error is an outage and not a missing permission.
       const answer = await (this.hasDirectAnswer ? asked : asked.catch(ignoreUnavailable))
       if (!answer) throw error
       return this.accept(answer)
     }
+  }
+
+  /** If a mirror responds every time, as on its leaf node, later gets take its first response. */
+  private async sendToStream(query: MessageQuery, sent: SentGets) {
+    const {stream} = this.source
+    const send = () => sendDirect(this.source, query)
+    if (this.reachesOnlyMirror) return sent.direct ?? send()
+
+    const message = await avoidMirrors(stream, send, sent.direct)
+    this.reachesOnlyMirror = isFromMirror(stream, message)
+    return message
   }
 
   private askLeader(query: MessageQuery) {
@@ -127,7 +147,9 @@ export class Getter {
       if (isCurrent || (message && asksLeaderNext) || attempt === DIRECT_ATTEMPTS) {
         return {message, isCurrent}
       }
-      message = await sendDirect(this.source, query)
+      message = await (asksLeaderNext
+        ? sendDirect(this.source, query)
+        : this.sendToStream(query, {}))
     }
   }
 
