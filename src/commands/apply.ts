@@ -11,6 +11,7 @@ import {confirmationFlags, examples, Flags, repeatable} from '#core/flags/flags.
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
+import {APPLY_FIELDS_KEY, getMetadata} from '#core/jetstream/config/set-marks.ts'
 import {counted, formatNumber, shortList} from '#core/output/human.ts'
 import {formatAssetTitle} from '#topics/apply/config/defaults.ts'
 import {
@@ -31,6 +32,11 @@ const DONE = {create: 'Created', update: 'Updated', recreate: 'Recreated', delet
 const NEEDS_RECREATE = 'changes marked with ! need --recreate'
 /** How long a change may take to finish after an interrupt. */
 const GRACE_MS = 30_000
+
+/** Other updates without differences only remove a start of 1. */
+const changesRecord = (change: Change): boolean =>
+  change.kind !== 'key' &&
+  getMetadata(change.before)[APPLY_FIELDS_KEY] !== getMetadata(change.after)[APPLY_FIELDS_KEY]
 
 export default class Apply extends NatsCommand {
   readonly impact = 'deletes'
@@ -57,7 +63,7 @@ export default class Apply extends NatsCommand {
     }),
     'allow-delete': repeatable(
       'STREAM',
-      'Skip the confirmation to delete this stream or messages in it, or to reset its subjects, replicas or filters',
+      'Skip the confirmation to delete this stream or messages in it, or for a reset that can lose or misroute messages',
     ),
   }
 
@@ -78,7 +84,8 @@ export default class Apply extends NatsCommand {
     })
 
     const api = await this.jetstream()
-    const plan = await planChanges(api, wanted, {...flags, reporter: this.reporter})
+    const isPreview = flags['dry-run']
+    const plan = await planChanges(api, wanted, {...flags, isPreview, reporter: this.reporter})
     const {changes: planned, records} = plan
     for (const one of plan.unmanaged) this.inform(describeUnmanaged(one))
     const needsRecreate = (change: Change) =>
@@ -197,6 +204,11 @@ export default class Apply extends NatsCommand {
     interrupt.throwIfAborted()
 
     const failed = outcomes.filter(({status}) => status !== 'done')
+    const saved = outcomes.filter(({status, change}) => status === 'done' && changesRecord(change))
+    if (saved.length > 0) {
+      const titles = shortList(saved.map(({change}) => formatAssetTitle(change))).join(', ')
+      this.inform(`Wrote the metadata ${APPLY_FIELDS_KEY} to ${titles}`)
+    }
     if (failed.length === 0) return
     const titles = shortList(failed.map(({change}) => formatAssetTitle(change))).join(', ')
     this.reporter.warn(

@@ -51,7 +51,11 @@ export default class Diff extends NatsCommand {
     })
 
     const api = await this.jetstream()
-    const plan = await planChanges(api, wanted, {...flags, reporter: this.reporter})
+    const plan = await planChanges(api, wanted, {
+      ...flags,
+      isPreview: true,
+      reporter: this.reporter,
+    })
     const {changes} = plan
     // The plan has marked the subjects that are taken.
     await predictProblems(api, changes, {checksOwners: false})

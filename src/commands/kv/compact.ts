@@ -1,6 +1,6 @@
-import type {Integer} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {confirmationFlags, durationFlag, examples, withDefaultsInHelp} from '#core/flags/flags.ts'
+import {describePurged, type PurgedCount} from '#core/jetstream/api/destructive/purged-count.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {counted} from '#core/output/human.ts'
@@ -28,15 +28,15 @@ export default class KvCompact extends NatsCommand {
     ),
   }
 
-  async run() {
+  async run(): Promise<{bucket: string; keys: number; purged?: PurgedCount; dry_run?: boolean}> {
     const {args, flags} = await this.parse(KvCompact)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
     const options = {age: flags['older-than'] ?? MARKER_AGE_MS, reporter: this.reporter}
-    const describe = ({purged, keys}: {purged: Integer; keys: number}) =>
-      `${counted(purged, 'message')} of ${counted(keys, 'deleted key')}`
+    const describe = ({purged, keys}: {purged: PurgedCount; keys: number}) =>
+      `${describePurged(purged, 'message')} of ${counted(keys, 'deleted key')}`
     if (flags['dry-run']) {
       const found = await previewCompact(bucket, options)
-      const isChange = found.purged > 0
+      const isChange = found.purged !== 0
       if (isChange) checkPurgeable(bucket)
       return this.changes.preview(
         `remove ${describe(found)}`,

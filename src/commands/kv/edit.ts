@@ -1,18 +1,20 @@
 // A mirror stores its keys under the prefix of its origin. So after --no-mirror has changed the
 // configuration, the keys are renamed: copied to the bucket's own prefix, and purged. Until that is
 // complete, the metadata has the old prefix (OLD_PREFIX_KEY), with which another run can continue.
+
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {confirmationFlags, examples, withGroups} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {describePurged} from '#core/jetstream/api/destructive/purged-count.ts'
 import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
 import {BUCKET_FIELDS} from '#core/jetstream/bucket/fields.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {bucketInfo, KV} from '#core/jetstream/bucket/kind.ts'
 import type {EditPreview} from '#core/jetstream/change/edit.ts'
+import {fewerReplicasFlags} from '#core/jetstream/change/fewer-replicas.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {OLD_PREFIX_KEY} from '#core/jetstream/config/metadata.ts'
-import {counted} from '#core/output/human.ts'
 import {BucketEditCommand} from '#topics/bucket/edit-command.ts'
 import {changeKvConfig, editFlags, kvHelpGroups, renderKvInfo} from '#topics/kv/config.ts'
 import type {Lifetimes} from '#topics/kv/detach/originals.ts'
@@ -28,7 +30,7 @@ export default class KvEdit extends BucketEditCommand {
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'dry-run']
   static override flags = withFieldNames(
     BUCKET_FIELDS,
-    withGroups(kvHelpGroups, {...editFlags, ...confirmationFlags}),
+    withGroups(kvHelpGroups, {...editFlags, ...confirmationFlags, ...fewerReplicasFlags}),
   )
   static override takesPrintedValues = true
 
@@ -58,10 +60,6 @@ export default class KvEdit extends BucketEditCommand {
     const info = shouldRename
       ? await this.renameKeys(api, args.bucket, prepared?.lifetimes)
       : changed
-    const lag = endingMirror?.lag ?? 0
-    if (lag > 0) {
-      this.warn(`the mirror had not yet copied ${counted(lag, 'message')} from its origin`)
-    }
     if (hasKeysToRename && !shouldRename) {
       const again = shellLine`nats kv edit ${args.bucket} --no-mirror`
       this.warn(
@@ -89,9 +87,9 @@ export default class KvEdit extends BucketEditCommand {
     const {stored, removed} = await renameKeys(api, bucket, {interrupt, reporter}, lifetimes)
     if (stored > 0) this.notice(`Stored ${countedEntries(stored)} again, as keys of ${bucket}`)
 
-    if (removed > 0) {
+    if (removed !== 0) {
       this.changes.logDeletionToStderr(
-        `Removed ${counted(removed, 'message')} under the name of the origin`,
+        `Removed ${describePurged(removed, 'message')} under the name of the origin`,
       )
     }
 

@@ -3,6 +3,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import type {LossFlags} from '#core/jetstream/api/destructive/announcement.ts'
+import {describePurged, type PurgedCount} from '#core/jetstream/api/destructive/purged-count.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {describeKeptCopies} from '#core/jetstream/loss/copiers.ts'
@@ -13,6 +14,8 @@ import {patternArg, ttlFlag} from '#topics/kv/arguments.ts'
 import {checkAcceptsWrites, checkPurgeable} from '#topics/kv/check.ts'
 import {describeKey, inspectKey} from '#topics/kv/removal.ts'
 import {checkAllowsTtl, purgeKey, purgeMatching, refuseMirror} from '#topics/kv/write.ts'
+
+type Purged = {bucket: string; key: string; revision?: Integer; purged?: Integer; dry_run?: boolean}
 
 export default class KvPurge extends NatsCommand {
   readonly impact = 'deletes'
@@ -36,7 +39,11 @@ export default class KvPurge extends NatsCommand {
     return this.purgeAll(await Bucket.open(await this.jetstream(), args.bucket), key, flags)
   }
 
-  private async purgeOne(name: string, key: string, flags: LossFlags & {ttl?: Integer}) {
+  private async purgeOne(
+    name: string,
+    key: string,
+    flags: LossFlags & {ttl?: Integer},
+  ): Promise<Purged> {
     const options = {isDryRun: flags['dry-run'], reporter: this.reporter}
     const api = await this.jetstream()
     const {bucket, revisions, mayHaveValue, isStateKnown} = await inspectKey(
@@ -72,12 +79,13 @@ export default class KvPurge extends NatsCommand {
     return {...result, revision}
   }
 
-  private async purgeAll(bucket: Bucket, key: string, flags: LossFlags) {
+  private async purgeAll(bucket: Bucket, key: string, flags: LossFlags): Promise<Purged> {
     refuseMirror(bucket)
     const copies = await describeKeptCopies(bucket.api, bucket.stream)
     if (copies) this.warn(`Bucket ${bucket.name}: ${copies}`)
 
-    const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
+    const describe = (count: PurgedCount) =>
+      `${describePurged(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {
       checkPurgeable(bucket)
       // Passing `bucket.leaderInfo` can save a request. It is missing if the user may not read it.

@@ -16,6 +16,7 @@ import type {
   LossFlags,
   LossPlan,
 } from '#core/jetstream/api/destructive/announcement.ts'
+import {describePurged} from '#core/jetstream/api/destructive/purged-count.ts'
 import {streamSettings} from '#core/jetstream/api/streams.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {
@@ -163,7 +164,9 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
     const removed = await removeMarkers(api, bucket, deleted, announcement)
 
-    this.changes.logDeletionToStderr(`Removed ${counted(removed, 'marker')} of bucket ${bucket}`)
+    this.changes.logDeletionToStderr(
+      `Removed ${describePurged(removed, 'marker')} of bucket ${bucket}`,
+    )
     return {bucket, markers: removed}
   }
 

@@ -5,6 +5,7 @@ import {BUCKET_FIELDS} from '#core/jetstream/bucket/fields.ts'
 import {bucketArg, bucketFlags} from '#core/jetstream/bucket/flags.ts'
 import {OBJECT} from '#core/jetstream/bucket/kind.ts'
 import type {EditPreview} from '#core/jetstream/change/edit.ts'
+import {fewerReplicasFlags} from '#core/jetstream/change/fewer-replicas.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {BucketEditCommand} from '#topics/bucket/edit-command.ts'
 import {renderObjectStoreInfo} from '#topics/object/render.ts'
@@ -16,7 +17,12 @@ export default class ObjectEdit extends BucketEditCommand {
     'Only the given settings change. If that deletes objects, it reports that, and needs a confirmation.'
   static override examples = examples('FILES --ttl 90d --description "Reports"')
   static override args = {bucket: bucketArg}
-  static override flags = withFieldNames(BUCKET_FIELDS, {...bucketFlags, ...confirmationFlags})
+  static override commonFlags = ['max-bucket-size', 'ttl', 'replicas', 'compress', 'dry-run']
+  static override flags = withFieldNames(BUCKET_FIELDS, {
+    ...bucketFlags,
+    ...confirmationFlags,
+    ...fewerReplicasFlags,
+  })
   static override takesPrintedValues = true
 
   async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {

@@ -4,6 +4,7 @@ import {Args, examples, lossFlags, withGroups} from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {allStreamsFlag, pickStream} from '#core/jetstream/api/pick.ts'
 import {streamSettings} from '#core/jetstream/api/streams.ts'
+import {withoutLeftoverStarts} from '#core/jetstream/change/leftover-start.ts'
 import {describeAdded} from '#core/jetstream/change/review.ts'
 import {addStream} from '#core/jetstream/change/save-stream.ts'
 import {listUnsetInFile} from '#core/jetstream/change/wanted.ts'
@@ -57,7 +58,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     }
     const api = await this.jetstream()
     const source = await streamSettings(api, await pickStream(api, args.source, {all: flags.all}))
-    const {sealed: _, ...base} = toCopiedConfig(source.config)
+    const {sealed: _, ...base} = withoutLeftoverStarts(toCopiedConfig(source.config))
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS, base)
     // Origins are the mirror and the sources.

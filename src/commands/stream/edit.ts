@@ -1,8 +1,14 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, withGroups} from '#core/flags/flags.ts'
 import {namesOfGiven} from '#core/flags/usage.ts'
+import {NoLeaderError} from '#core/jetstream/api/api-error.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
-import {infoFromAnyReplica, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {
+  infoFromAnyReplica,
+  type StreamInfo,
+  streamInfo,
+  streamSettings,
+} from '#core/jetstream/api/streams.ts'
 import {STREAM_IDENTITY} from '#core/jetstream/change/config-file.ts'
 import {
   changeConfig,
@@ -11,6 +17,7 @@ import {
   type EditPreview,
   wantsEditor,
 } from '#core/jetstream/change/edit.ts'
+import {adviseOnFewerReplicas, fewerReplicasFlags} from '#core/jetstream/change/fewer-replicas.ts'
 import {editStream} from '#core/jetstream/change/save-stream.ts'
 import {listUnsetInFile} from '#core/jetstream/change/wanted.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
@@ -57,6 +64,7 @@ export default class StreamEdit extends NatsCommand {
       ...streamFlags,
       ...editOnlyFlags,
       ...changeFlags('stream'),
+      ...fewerReplicasFlags,
     }),
   )
   static override takesPrintedValues = true
@@ -71,10 +79,14 @@ export default class StreamEdit extends NatsCommand {
     const streamName = args.stream ?? (file?.config.name as string | undefined) ?? file?.name
     // Other replicas can repair a stream that has lost its quorum.
     const readInfo = flags.replicas === undefined ? streamInfo : infoFromAnyReplica
-    const present: StreamInfo = await readInfo(
-      api,
-      await pickStream(api, streamName, {all: flags.all}),
-    )
+    const name = await pickStream(api, streamName, {all: flags.all})
+    const present: StreamInfo = await readInfo(api, name).catch(async (error) => {
+      if (error instanceof NoLeaderError && file) {
+        const {config} = await streamSettings(api, name)
+        error.hint = adviseOnFewerReplicas(config, file.config.num_replicas) ?? error.hint
+      }
+      throw error
+    })
     const {config: before} = present
     const options = {...flags, file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive)}
 

@@ -11,6 +11,7 @@ import {
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {withErrorPrefix} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {describePurged, type PurgedCount} from '#core/jetstream/api/destructive/purged-count.ts'
 import {type PurgeSelection, purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {pickOptions, pickStream} from '#core/jetstream/api/pick.ts'
 import {
@@ -49,7 +50,11 @@ type PurgePlan = {
   /** The number of selected messages. They are not counted for a plan that is not shown: 0. */
   count: Integer
 }
-type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
+type Purged = StreamInfo & {
+  /** Missing if the purge was repeated after an error, so that the number is unknown. */
+  purged?: Integer
+  dry_run?: boolean
+}
 
 export default class StreamPurge extends BulkCommand {
   readonly impact = 'deletes'
@@ -100,7 +105,7 @@ export default class StreamPurge extends BulkCommand {
     const run = async (announcement: Announcement) => {
       const purged = await purge(api, plan, flags, announcement)
       // In a terminal, this line comes last, after the state of the stream.
-      this.changes.logDeletionLast(describePurged(name, purged))
+      this.changes.logDeletionLast(describeResult(name, purged))
       const result = {...(await infoFromAnyReplica(api, name)), purged}
       this.log(`\n${renderStreamState(result)}`)
       return result
@@ -128,7 +133,7 @@ export default class StreamPurge extends BulkCommand {
       const {name} = plan.info.config
       const run = async (announcement: Announcement) => {
         const purged = await purge(api, plan, flags, announcement)
-        this.changes.logDeletion(describePurged(name, purged))
+        this.changes.logDeletion(describeResult(name, purged))
         return {...(await infoFromAnyReplica(api, name)), purged}
       }
       return {name, dryRunResult: {...plan.info, purged: plan.count}, run}
@@ -199,11 +204,11 @@ async function purge(
   {info, selection}: PurgePlan,
   {force}: PurgeFlags,
   announcement: Announcement,
-): Promise<Integer> {
+): Promise<PurgedCount> {
   const {name} = info.config
   if (!force) checkAsShown(info, await streamInfo(api, name))
   return withErrorPrefix('could not purge Stream', purgeStream(api, name, selection, announcement))
 }
 
-const describePurged = (stream: string, count: Integer): string =>
-  `Purged ${counted(count, 'message')} from ${stream}`
+const describeResult = (stream: string, count: PurgedCount): string =>
+  `Purged ${describePurged(count, 'message')} from ${stream}`

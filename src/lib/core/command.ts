@@ -318,7 +318,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   protected async jetstream(otherSettings?: Settings): Promise<JetStreamApi> {
     const connection = await (otherSettings ? this.connections.open(otherSettings) : this.connect())
     const {createApi} = await import('#core/jetstream/api/api.ts')
-    return createApi(connection, otherSettings ?? (await this.settings()))
+    const api = createApi(connection, otherSettings ?? (await this.settings()))
+    return 'dry-run' in this.globals && this.globals['dry-run']
+      ? api.with({isImpatient: true})
+      : api
   }
 
   /** Prints, decodes and encodes bodies, by the flags and the defaults of the context. */

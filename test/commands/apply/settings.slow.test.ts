@@ -139,7 +139,7 @@ test('the limits of a server are not named as settings, and can be the result of
 
   const first = file('duplicate_window: 10s,', 'max_ack_pending: 5, max_batch: 5')
   for (const input of [first, file('', '')]) {
-    expect(await nats('apply -f - --set s --yes', input)).toMatchObject({code: 0})
+    expect(await nats('apply -f - --set s --yes --allow-delete A', input)).toMatchObject({code: 0})
   }
   expect(await nats('diff -f - --set s', file('', ''))).toMatchObject({code: 0, stderr: ''})
 
@@ -153,7 +153,8 @@ test('a stream with only sources loses its duplicate window in a reset', async (
   const {nats} = await startServer({jetstream: true})
   for (const window of ['duplicate_window: 5m', '']) {
     const stdin = `streams: [{name: A}, {name: ALL, sources: [A], ${window}}]`
-    expect(await nats('apply -f - --set s --yes', {stdin})).toMatchObject({code: 0, stderr: ''})
+    const line = 'apply -f - --set s --yes --allow-delete ALL'
+    expect(await nats(line, {stdin})).toMatchObject({code: 0, stderr: ''})
   }
   expect((await nats.json('stream info ALL')).config.duplicate_window ?? 0).toBe(0)
 })

@@ -3,7 +3,7 @@ import {temporaryFolder} from '#support/lifetime.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startCluster} from '#support/servers/server.ts'
 
-test('before 2.15, a backup names the consumers that it lacks', async () => {
+test('before 2.15, a backup that lacks consumers is kept, and is incomplete', async () => {
   const {nats, url} = await startCluster(3, {version: '2.10'})
   const {api, createStream} = await connectTo(url)
   const cwd = temporaryFolder()
@@ -25,10 +25,19 @@ test('before 2.15, a backup names the consumers that it lacks', async () => {
   }
   const {code, stdout, stderr} = await nats('backup account . -f --critical-warnings --json', {cwd})
   expect(stderr).toContain(`the stream's leader: ${elsewhere.sort().join(', ')}\n`)
-  expect({code, ...JSON.parse(stdout)}).toMatchObject({code: 0, warnings: [], failed: []})
+  expect({code, ...JSON.parse(stdout)}).toMatchObject({code: 9, warnings: [], failed: []})
+
+  const line = 'backup stream S single --json'
+  const single = await nats.fails(line, 9, 'as many replicas as their stream has', {cwd})
+  expect(JSON.parse(single.stdout).missing_consumers).toEqual(elsewhere)
+  await nats.fails(line, 0, 'lacks these consumers', {cwd, env: {NATS_COMPAT: 'go'}})
 
   const without = await nats('backup stream S other --no-consumers --trace', {cwd})
   expect(without.stderr).not.toMatch(/WARNING|CONSUMER\.LIST/)
+  expect(without.code).toBe(0)
+
+  for (const name of elsewhere) await nats(`consumer edit S ${name} --replicas 2 --force`)
+  await until(async () => (await nats('backup stream S complete', {cwd})).code === 0)
 })
 
 test('a cluster of 2.15 prints one notice of acknowledged messages above the ack floor', async () => {

@@ -1,4 +1,5 @@
 import {expect, test} from 'vitest'
+import {startProxy} from '#support/proxies/proxy.ts'
 import {startVersionProxy} from '#support/proxies/version.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startCluster, startServer} from '#support/servers/server.ts'
@@ -29,4 +30,27 @@ test('a consumer that is deleted or created during a listing is not unreachable'
     code: 0,
     stdout: expect.stringContaining('NEW'),
   })
+})
+
+test('a list has the streams that move to an earlier page while others are deleted', async () => {
+  const server = await startServer({jetstream: true})
+  const client = await connectTo(server.url)
+  const names = Array.from({length: 400}, (_, i) => `S${String(i).padStart(3, '0')}`)
+  for (const name of names) await client.createStream(name, {storage: 'memory'})
+
+  // Each request for a later page follows the deletion of more streams than the pages overlap.
+  let deleted = 0
+  const {url} = await startProxy(server, async (socket, upstream) => {
+    upstream.pipe(socket)
+    for await (const data of socket.iterator({destroyOnReturn: false})) {
+      if (/STREAM\.LIST.*"offset":[1-9]/s.test(data) && deleted < 120) {
+        for (let i = 0; i < 40; i++) await client.api(`STREAM.DELETE.${names[deleted++]}`)
+      }
+      upstream.write(data)
+    }
+  })
+
+  const {stdout, code} = await server.nats(`stream report --server ${url}`)
+  expect([code, deleted]).toEqual([0, 120])
+  expect(stdout.match(/S\d{3}/g)).toEqual(expect.arrayContaining(names.slice(deleted)))
 })

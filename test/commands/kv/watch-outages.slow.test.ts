@@ -1,6 +1,7 @@
 import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
 import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
+import {startVersionProxy} from '#support/proxies/version.ts'
 import {nats as program} from '#support/run/cli.ts'
 import {type Client, connectTo, until} from '#support/servers/client.ts'
 import {startServer, type TestServer} from '#support/servers/server.ts'
@@ -115,4 +116,26 @@ test('kv watch continues after a restart while its output is not read', async ()
   expect(objects(watching.stdout()).map(({revision}) => revision)).toEqual(
     Array.from({length: 600}, (_, i) => i + 1),
   )
+})
+
+test('kv watch --updates does not start at the state of a replica without a leader', async () => {
+  const kv = await kvm.create('BEHIND', {history: 5})
+  await kv.put('key', 'earlier')
+  let responses = 0
+  const {url} = await startVersionProxy(server, '2.15.4', (text) => {
+    if (!text.includes('stream_info_response') || ++responses > 1) return text
+    const {config, state, ...info} = JSON.parse(text)
+    return JSON.stringify({
+      ...info,
+      config: {...config, num_replicas: 3},
+      state: {...state, messages: 0, first_seq: 0, last_seq: 0},
+      cluster: {name: 'C1'},
+    })
+  })
+
+  const watching = nats.start(`kv watch BEHIND --updates --server ${url}`)
+  await until(async () => (await consumers('BEHIND')) > 0)
+  await kv.put('key', 'later')
+  await watching.waitFor('stdout', /later/)
+  expect(watching.stdout()).not.toContain('earlier')
 })

@@ -338,7 +338,7 @@ describe('edit --config finds no difference', () => {
     ['stream add --config', {allow_msg_schedules: true}, {ack_wait: 1e9, backoff: [2e9, 9e9]}],
     ['stream add --config', {consumer_limits: {max_ack_pending: 7, inactive_threshold: 6e10}}, {}],
     ['apply --yes -f', {subject_delete_marker_ttl: 5e9}, {}],
-    ['apply --yes -f', {sources: [{name: 'ORIGIN'}]}, {}],
+    ['apply --yes -f', {sources: [{name: 'ORIGIN', opt_start_seq: 2}]}, {}],
   ])('after %s with %j and %j', async (add, ofStream, ofConsumer) => {
     const {run, save} = open()
     save('s.json', {...stream, ...ofStream})

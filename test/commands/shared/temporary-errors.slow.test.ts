@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import type {Msg} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {startVersionProxy} from '#support/proxies/version.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
@@ -126,3 +127,18 @@ test.skipIf(process.platform !== 'linux').each([
     expect(left().sort()).toEqual(files)
   },
 )
+
+test('a purge that was repeated after an error reports no count', async () => {
+  await client.createStream('LOG')
+  await client.storeNumbers('log.a', 5)
+  let responses = 0
+  const refusal = '{"error": {"code": 503, "err_code": 10008, "description": "unavailable"}}'
+  const {url} = await startVersionProxy(server, '2.15.4', (text) =>
+    text.includes('stream_purge_response') && ++responses === 1 ? refusal : text,
+  )
+
+  const purge = `stream purge LOG --force --server ${url}`
+  expect((await nats(purge)).stdout).toContain('Purged the messages from LOG')
+  await client.storeNumbers('log.a', 2)
+  expect((await nats(purge)).stdout).toContain('Purged 2 messages from LOG')
+})

@@ -2,6 +2,7 @@ import {writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {startVersionProxy} from '#support/proxies/version.ts'
 import {startServer} from '#support/servers/server.ts'
 
 describe.each(['2.9', '2.10'] as const)('nats-server %s', async (version) => {
@@ -111,4 +112,23 @@ describe.each(['2.9', '2.10'] as const)('nats-server %s', async (version) => {
       filter_subject: 'orders.a',
     })
   })
+})
+
+test('a stream that lacks a setting is deleted again only if it was never used', async () => {
+  const server = await startServer({jetstream: true, version: '2.10'})
+  const {url} = await startVersionProxy(server, '2.15.4')
+  const add = (name: string) => `stream add ${name} --subjects ${name} --retention work --defaults`
+  await server.nats.each([
+    add('JOBS'),
+    'consumer add JOBS W --pull --defaults',
+    'pub JOBS x --jetstream',
+    'consumer next JOBS W',
+  ])
+
+  for (const name of ['JOBS', 'NEW']) {
+    const line = `${add(name)} --allow-batch --minimal-requests --server ${url}`
+    await server.nats.fails(line, 1, '--allow-batch')
+  }
+  expect(await server.nats.json('stream ls --names')).toEqual(['JOBS'])
+  expect((await server.nats('consumer info JOBS W')).code).toBe(0)
 })

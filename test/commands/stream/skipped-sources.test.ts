@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {startProxy} from '#support/proxies/proxy.ts'
-import {until} from '#support/servers/client.ts'
+import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
 const config = `authorization {users: [
@@ -11,6 +11,7 @@ const config = `authorization {users: [
 no_auth_user: all`
 const server = await startServer({jetstream: true, config})
 const {nats} = server
+const client = await connectTo(server.url)
 
 const fill = (name: string) => [
   `stream add ${name} --subjects ${name} --defaults`,
@@ -35,10 +36,9 @@ async function findSkipped(line: string, stdin?: string) {
 }
 
 test.each([
-  [`stream edit WHOLE ${PAST}`, 'US'],
+  [`stream edit EMPTY ${PAST}`, 'US'],
   [`${ADD} --source EU ${PAST}`, 'US'],
   ['stream edit USED --source US --minimal-requests', 'US'],
-  ['stream edit USED --source US --user few --password p', 'US'],
   [`${ADD} --source EU --source US --first-sequence 100 --minimal-requests`, 'EU, US'],
 ])('%s warns of %s', async (line, names) => {
   expect(await findSkipped(line)).toBe(names)
@@ -55,7 +55,7 @@ test.each([
   `stream edit USED ${source({opt_start_seq: 1})}`,
   `stream edit USED ${source({opt_start_time: '2100-01-01T00:00:00Z'})}`,
   'stream edit WHOLE --source US',
-  `stream edit EMPTY ${PAST}`,
+  'stream edit USED --source US --user few --password p',
   `${ADD} --source EU --source US --max-age 1d --max-msgs 20`,
   `${ADD} --source US --max-msgs 5`,
   `${ADD} --source US --source EMPTY --max-msgs 5`,
@@ -69,15 +69,17 @@ test.each([
 const count = async (stream: string) => (await nats.json(`stream info ${stream}`)).state.messages
 const listUpdates = (stderr: string) => stderr.match(/>>> \$JS.API.STREAM.UPDATE.*/g) ?? []
 
-test('an existing stream is only warned if a start could copy messages twice', async () => {
+test('a used stream asks for a start if the start 1 could copy messages twice', async () => {
   await nats.each([
     'stream add SWAP --source EU --first-sequence 5 --defaults',
     'stream add QUEUE --source EU --first-sequence 5 --retention work --defaults',
   ])
   for (const name of ['SWAP', 'QUEUE']) await expect.poll(() => count(name)).toBe(10)
-  expect(await findSkipped('stream edit SWAP --source US')).toBe('US')
-  expect(await findSkipped('stream edit QUEUE --source EU --source US')).toBe('US')
-  expect(await findSkipped('stream edit SWAP --source EU --source US')).toBeUndefined()
+  await nats.fails(`stream edit SWAP -f ${source({name: 'EU', filter_subject: 'EU'})}`, 8, 'start')
+  await nats.fails('stream edit QUEUE -f --source EU --source US', 8, 'and 11 only new ones')
+  await nats.fails(`stream edit WHOLE -f ${PAST}`, 8, 'ignores a start time')
+  expect(await findSkipped('stream edit QUEUE --source EU --source EMPTY')).toBeUndefined()
+  expect(await findSkipped('stream edit SWAP --source US')).toBeUndefined()
 })
 
 test.each([
@@ -94,17 +96,77 @@ test.each([
   expect(await nats(line, {stdin})).toMatchObject({code: 0})
 })
 
-test.each([
-  'stream add SINGLE --source US --max-msgs 5 --defaults',
-  'stream add UNLIMITED --source EU --source US --defaults',
-])('%s needs no update', async (line) => {
-  const {code, stderr} = await nats(`${line} --trace`)
+test('a new bucket copies all keys of its source while a client writes to it', async () => {
+  await nats('kv add OLD')
+  await client.store(Array.from({length: 100}, (_, i) => ({subject: `$KV.OLD.k${i}`})))
+  const writer = setInterval(() => client.nc.publish('$KV.BUSY.own', 'x'), 1)
+  const result = await nats('kv add BUSY --source OLD').finally(() => clearInterval(writer))
+  expect(result).toMatchObject({code: 0, stderr: ''})
+  await expect.poll(() => count('KV_BUSY')).toBe(101)
+  expect((await nats.json('stream info KV_BUSY')).config.sources[0].opt_start_seq).toBeUndefined()
+})
+
+test('the removal of a start keeps the edit of another client', async () => {
+  await nats(`stream add SHARED --subjects shared ${source({opt_start_seq: 1})} --defaults`)
+  // The other edit comes between the update and the first look at the source.
+  let step: 'before' | 'updated' | 'edited' = 'before'
+  const proxy = await startProxy(server, async (socket, upstream) => {
+    upstream.pipe(socket)
+    for await (const data of socket.iterator({destroyOnReturn: false})) {
+      if (step === 'updated' && data.includes('STREAM.INFO.SHARED')) {
+        step = 'edited'
+        const {config} = await client.api('STREAM.INFO.SHARED')
+        await client.api('STREAM.UPDATE.SHARED', {...config, subjects: ['shared', 'more']})
+      }
+      if (step === 'before' && data.includes('STREAM.UPDATE.SHARED')) step = 'updated'
+      upstream.write(data)
+    }
+  })
+
+  await nats(`stream edit SHARED --source US --force --server ${proxy.url}`)
+  const {config} = await nats.json('stream info SHARED')
+  expect([config.subjects, config.sources]).toEqual([['shared', 'more'], [{name: 'US'}]])
+})
+
+test('the command in the warning removes a start that had to stay', async () => {
+  const line = 'stream add EARLY --source EU --source LATE --defaults'
+  const {stderr} = await nats.fails(line, 0, 'opt_start_seq 1 stays for the source LATE')
+  await nats.each(fill('LATE'))
+  // The server would wait for seconds before it tries the source again.
+  await server.restart()
+  await expect.poll(() => count('EARLY')).toBe(20)
+
+  expect((await nats(`${/or run: nats (.*)/.exec(stderr)![1]} --force`)).code).toBe(0)
+  const {config, state} = await nats.json('stream info EARLY')
+  expect([config.sources, state.messages]).toEqual([[{name: 'EU'}, {name: 'LATE'}], 20])
+})
+
+test('a mirror needs a start to become a source of its origin', async () => {
+  await nats('stream add TURNED --mirror US --defaults')
+  await expect.poll(() => count('TURNED')).toBe(10)
+  const line = 'stream edit TURNED --no-mirror --force'
+  await nats.fails(`${line} --source US`, 8, 'has copied some of its messages already')
+  expect((await nats(`${line} ${source({opt_start_seq: 11})}`)).code).toBe(0)
+  expect(await count('TURNED')).toBe(10)
+})
+
+test('with NATS_COMPAT=go, an edit sends its sources as given', async () => {
+  await nats('stream add PLAIN --subjects plain --defaults')
+  const line = 'stream edit PLAIN --source US --force --trace'
+  const {stderr} = await nats.fails(line, 0, 'may skip', {env: {NATS_COMPAT: 'go'}})
+  expect(listUpdates(stderr)).toHaveLength(1)
+  expect(stderr).not.toContain('"opt_start_seq"')
+})
+
+test('a new stream with one source and no subjects needs no update', async () => {
+  const {code, stderr} = await nats('stream add SINGLE --source US --max-msgs 5 --defaults --trace')
   expect([code, listUpdates(stderr)]).toEqual([0, []])
 })
 
-test('a user who may not update a new stream is warned, and leaves no start', async () => {
+test('a user who may not update a new stream is warned of the start, which another user removes', async () => {
   const line = 'stream add FIXED --source EU --source US --max-msgs 5 --defaults'
-  await nats.fails(`${line} --user creator --password p`, 0, 'may skip')
+  await nats.fails(`${line} --user creator --password p`, 0, 'opt_start_seq 1 stays')
+  expect(await nats(line)).toMatchObject({code: 0})
   expect((await nats.json('stream info FIXED')).config.sources).toEqual([
     {name: 'EU'},
     {name: 'US'},
@@ -185,9 +247,10 @@ test('a bucket refuses a mirror as its source', async () => {
   expect((await nats('stream add FAR --source KV_NEAR --defaults')).code).toBe(0)
 })
 
-test('a user who may not read the origin is warned once, and the source is sent as given', async () => {
+test('a user who may not read the origin copies all of it', async () => {
   await nats.each([...fill('OWN'), 'stream rmm OWN 1 -f'])
-  await nats.fails('stream edit OWN --source US -f --user few --password p', 0, 'may skip')
+  expect((await nats('stream edit OWN --source US -f --user few --password p')).code).toBe(0)
+  await expect.poll(() => count('OWN')).toBe(19)
   expect((await nats.json('stream info OWN')).config.sources).toEqual([{name: 'US'}])
   expect(await findSkipped('stream edit OWN --description new')).toBeUndefined()
 })

@@ -53,6 +53,8 @@ const BEHAVIOURS = {
   refusesReplicasWithoutCluster: ['2.15.0'],
   /** An offline consumer keeps its position if its stream gets fewer replicas. */
   keepsOfflineConsumers: ['2.15'],
+  /** With fewer replicas, a stream without a leader keeps the replica that runs. */
+  keepsRunningReplica: ['2.15'],
 
   // Checks of a configuration
   /** Allows any filter, a change of it and a backoff without a limit; checks updates, too. */

@@ -1,4 +1,7 @@
 // What a server leaves out of a backup without saying so.
+
+import {followsGoClient} from '#core/base/compat.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
 import {minus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {seemsSingle} from '#core/jetstream/api/clustered.ts'
@@ -12,8 +15,8 @@ import type {BackupDescription} from './folder.ts'
 const MAX_NAMES = 100
 
 export type Omissions = {
-  /** About durable consumers that an older archive lacks. */
-  warning?: string
+  /** The durable consumers that an older archive lacks. */
+  missing?: string[]
   /** The consumers that have acknowledged messages above their ack floor, as `STREAM > NAME`. */
   redelivering: string[]
 }
@@ -56,11 +59,24 @@ export async function findOmissions(
     ...(listing?.missing ?? []),
   ]
   const missing = [...new Set(names)].filter((name) => !saved.has(name)).sort()
-  if (missing.length === 0) return {redelivering: []}
-  return {
-    warning: `Stream ${config.name}: the backup lacks these consumers, because servers before 2.15 save only those on the disk of the stream's leader: ${listNames(missing)}`,
-    redelivering: [],
-  }
+  return {missing: missing.length > 0 ? missing : undefined, redelivering: []}
+}
+
+export const describeMissing = (stream: string, missing: string[]): string =>
+  `Stream ${stream}: the backup lacks these consumers, because servers before 2.15 save only those on the disk of the stream's leader: ${listNames(missing)}`
+
+/** @throws CliError (9) with `result` if backups lack consumers, except with NATS_COMPAT=go */
+export function failIfIncomplete(
+  backups: {stream: string; missing_consumers?: string[]}[],
+  result: object,
+): void {
+  const streams = backups.filter((one) => one.missing_consumers).map(({stream}) => stream)
+  if (streams.length === 0 || followsGoClient()) return
+  throw new CliError(`the backup of ${listNames(streams)} is incomplete, but was kept`, {
+    exitCode: ExitCode.Partial,
+    hint: 'give the missing consumers file storage and as many replicas as their stream has, and back up again; or pass --no-consumers, which omits all consumers',
+    result,
+  })
 }
 
 /**

@@ -6,7 +6,6 @@ import {closeSync, openSync, writeFileSync} from 'node:fs'
 import {createInbox} from '@nats-io/nats-core'
 import {CliError, deferredRejection, describeError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
-import {isObject} from '#core/base/json.ts'
 import {poll, retry} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
@@ -15,7 +14,12 @@ import {ApiError, isNotFound} from '#core/jetstream/api/api-error.ts'
 import {seemsSingle} from '#core/jetstream/api/clustered.ts'
 import {listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {listUnreachable} from '#core/jetstream/api/pages.ts'
-import {readStreamInfo, streamInfo, streamSettings} from '#core/jetstream/api/streams.ts'
+import {
+  infoFromAnyReplica,
+  readStreamInfo,
+  streamInfo,
+  streamSettings,
+} from '#core/jetstream/api/streams.ts'
 import {readStatus} from '#core/jetstream/read/protocol/status.ts'
 import {bytes, duration, formatWaitedTime} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -35,7 +39,7 @@ import {
   NEW_ARCHIVE,
   PendingBackup,
 } from './folder.ts'
-import {findOmissions} from './omissions.ts'
+import {describeMissing, findOmissions, type Omissions} from './omissions.ts'
 import {createWindowChooser} from './window.ts'
 
 /** Maximum number of attempts: an interrupted snapshot starts again from the beginning. */
@@ -80,7 +84,7 @@ type SaveHooks = {
   redelivering?(consumers: string[]): void
 }
 
-/** A complete backup. Sizes are in bytes, `elapsed` is in nanoseconds. */
+/** A backup with all messages. Sizes are in bytes, `elapsed` is in nanoseconds. */
 export type Saved = ArchiveMark & {
   stream: string
   folder: string
@@ -88,6 +92,8 @@ export type Saved = ArchiveMark & {
   uncompressed: number
   chunks: number
   elapsed: number
+  /** The durable consumers that the server has left out. */
+  missing_consumers?: string[]
 }
 
 /** The server cannot back up such a stream. */
@@ -162,11 +168,11 @@ async function saveOnce(
   const name = hasNewName ? NEW_ARCHIVE : ARCHIVE
   const created = backup.replacesMessages ? await readCreationTime(api, stream) : undefined
   await backup.complete(description, {name, created, reporter: hooks.reporter})
-  if (options.consumers) {
-    const {warning, redelivering} = await findOmissions(api, description, old, started)
-    if (warning) hooks.reporter.warn(warning)
-    hooks.redelivering?.(redelivering)
-  }
+  const omissions: Omissions = options.consumers
+    ? await findOmissions(api, description, old, started)
+    : {redelivering: []}
+  if (omissions.missing) hooks.reporter.warn(describeMissing(stream, omissions.missing))
+  hooks.redelivering?.(omissions.redelivering)
 
   const {archive, state} = description
   const elapsed = Math.round((performance.now() - started) * 1e6)
@@ -178,6 +184,7 @@ async function saveOnce(
     uncompressed: meter.unpacked,
     chunks,
     elapsed,
+    missing_consumers: omissions.missing,
   }
 }
 
@@ -310,10 +317,10 @@ function watchLeader(api: JetStreamApi, stream: string, fail: (error: Error) => 
   let firstLeader: unknown
   const timer = setInterval(async () => {
     try {
-      const info = await api.optional((api) => api.request(`STREAM.INFO.${stream}`))
+      const info = await api.optional((api) => infoFromAnyReplica(api, stream))
       if (!info) return
 
-      const leader = isObject(info.cluster) ? info.cluster.leader : undefined
+      const leader = info.cluster?.leader
       firstLeader ??= leader
       if (leader !== firstLeader) fail(new TransferError('the stream leader changed'))
     } catch (error) {

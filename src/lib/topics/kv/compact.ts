@@ -1,6 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {addPurged, type PurgedCount} from '#core/jetstream/api/destructive/purged-count.ts'
 import {currentEnd} from '#core/jetstream/api/stream-state.ts'
 import {requestSubjectsIfSmall} from '#core/jetstream/api/subject-list.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
@@ -40,9 +41,9 @@ export async function previewCompact(bucket: Bucket, options: CompactOptions) {
   return toTotals(await countPurgeable(bucket, purges, subjectsOfKeptMarkers))
 }
 
-const toTotals = (countsOfKeys: Integer[]) => ({
-  keys: countsOfKeys.filter((count) => count > 0).length,
-  purged: countsOfKeys.reduce(plus, 0),
+const toTotals = (countsOfKeys: PurgedCount[]) => ({
+  keys: countsOfKeys.filter((count) => count !== 0).length,
+  purged: addPurged(countsOfKeys),
 })
 
 /** One purge for each key whose newest entry is a marker. */

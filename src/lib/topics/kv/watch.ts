@@ -36,7 +36,7 @@ export async function watchKeys(
   options: WatchOptions,
 ): Promise<void> {
   const {from, keys, reporter} = options
-  const {api, stream, info} = bucket
+  const {api, stream, leaderInfo} = bucket
 
   const {subjects, wanted} = keyFilter(bucket, keys)
   const message: Receiver['message'] = (frame, delivered) => {
@@ -44,7 +44,7 @@ export async function watchKeys(
     if (entry && wanted?.(entry.key) !== false) show(entry)
   }
 
-  const state = info && toStreamSummary(info)
+  const state = leaderInfo && toStreamSummary(leaderInfo)
   const start = typeof from === 'string' ? WATCH_STARTS[from] : {sequence: from}
   const startsAtRevision = typeof from !== 'string' && from > 0
   if (state && startsAtRevision && from < state.firstSequence) {

@@ -1,10 +1,12 @@
 // A write to a key publishes one message. A deletion or a purge is such a message, too: a marker.
 // A write can expect a revision of the key, and causes a conflict if the key is at another one.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {ApiError, isWrongSequence} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import type {PurgedCount} from '#core/jetstream/api/destructive/purged-count.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '#core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, toBucketName} from '#core/jetstream/bucket/kind.ts'
@@ -214,7 +216,7 @@ export async function purgeMatching(
   bucket: Bucket,
   pattern: string,
   announcement: Announcement,
-): Promise<Integer> {
+): Promise<PurgedCount> {
   refuseMirror(bucket)
   const [purged] = await purgeSubjects(
     bucket.api,
@@ -223,7 +225,7 @@ export async function purgeMatching(
     [{filter: bucket.subject(pattern)}],
     announcement,
   )
-  return purged!
+  return purged
 }
 
 /**

@@ -1,6 +1,7 @@
 // An object exists once its metadata is stored, and is deleted once a marker has replaced that.
 // Both writes expect the revision that the command has seen, so one of two concurrent changes
 // fails.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
@@ -8,6 +9,7 @@ import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {addPurged, type PurgedCount} from '#core/jetstream/api/destructive/purged-count.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {OBJECT, purgeSubjects} from '#core/jetstream/bucket/kind.ts'
 import {compareAndSet, publishOne} from '#core/jetstream/publish/one.ts'
@@ -168,8 +170,8 @@ export async function removeMarkers(
   bucket: string,
   markers: StoredMeta[],
   announcement: Announcement,
-): Promise<Integer> {
+): Promise<PurgedCount> {
   // A purge ends before `seq`, so it leaves the metadata of a newer object with the same name.
   const requests = markers.map(({subject, revision}) => ({filter: subject, seq: plus(revision, 1)}))
-  return (await purgeSubjects(api, OBJECT, bucket, requests, announcement)).reduce(plus, 0)
+  return addPurged(await purgeSubjects(api, OBJECT, bucket, requests, announcement))
 }

@@ -53,6 +53,9 @@ export const RETRY_PAUSE_MS = 100
  */
 export const ELECTION_MS = 10_000
 
+/** How long a reader that has an end waits for its stream or consumer. */
+const READER_OUTAGE_MS = 60_000
+
 export const CHECK_HUB = 'this server seems to be a leaf node: check its connection to the hub'
 
 /** A request that was refused or not answered. The subject has no API prefix. */
@@ -93,6 +96,10 @@ type ApiOptions = {
   signals?: AbortSignal[]
   permissions?: Permissions
   need?: Need
+  /** Whether reads wait for a leader only until the timeout, as in a dry run. */
+  isImpatient?: boolean
+  /** Replaces that of the command. */
+  reporter?: Reporter
   /** The API only changes temporary consumers, so its errors do not warn of a pending change. */
   hasOnlyInternalChanges?: boolean
   /** Is asked after each error 10008 (no leader). If it returns true, that error is thrown. */
@@ -124,7 +131,7 @@ export class JetStreamApi {
 
   /** The reporter of the command that uses the connection. */
   get reporter(): Reporter {
-    return findReporter(this.connection) ?? SILENT
+    return this.options.reporter ?? findReporter(this.connection) ?? SILENT
   }
 
   /** The API of the same command with other options, such as another prefix or timeout. */
@@ -165,6 +172,11 @@ export class JetStreamApi {
   get seemsOnLeaf(): boolean {
     const {cluster, server_name: name, connect_urls: others} = this.connection.info ?? {}
     return Boolean(cluster) && cluster === name && !others?.length
+  }
+
+  /** How long a read that has an end waits for its stream, in milliseconds. */
+  get outageLimit(): number {
+    return this.options.isImpatient ? this.timeout : READER_OUTAGE_MS
   }
 
   /** Whether --minimal-requests is set. */
@@ -253,7 +265,8 @@ export class JetStreamApi {
     for (let timeLeft = timeout; ; timeLeft = deadline - performance.now()) {
       try {
         const reply = await this.requestRaw(subject, payload, timeLeft, canRepeat)
-        return parseResponse(reply, `${this.prefix}.${subject}`) as T
+        const response = parseResponse(reply, `${this.prefix}.${subject}`)
+        return (lastTemporaryError ? withoutPurgedCount(response) : response) as T
       } catch (error) {
         if (!(error instanceof ApiError)) throw this.toFailure(subject, error, lastTemporaryError)
 
@@ -382,6 +395,9 @@ export class JetStreamApi {
 /** The domain in the prefix of an API; undefined without one. */
 export const readDomain = (prefix: string): string | undefined =>
   /^\$JS\.([^.]+)\.API$/.exec(prefix)?.[1]
+
+/** The count of a repeated purge lacks what an earlier attempt has deleted despite its error. */
+const withoutPurgedCount = ({purged: _, ...response}: Json): Json => response
 
 /** Each command has its own settings, also where `nats shell` gives it a used connection. */
 const permissionsBySettings = new WeakMap<Settings, Permissions>()

@@ -3,8 +3,6 @@ import {goDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isTemporary} from './api-error.ts'
 
-/** How long a reader that has an end waits for its stream or consumer. */
-const GIVE_UP_MS = 60_000
 const FIRST_REPORT_MS = 5000
 const REPORT_MS = 30_000
 
@@ -17,8 +15,8 @@ export const isOutage = (error: unknown): boolean => isUnanswered(error) || isTe
 type OutageOptions = {
   /** `stream ORDERS` */
   source: string
-  /** Whether to give up after a minute. */
-  isLimited: boolean
+  /** The milliseconds after which it gives up. Infinity for a reader without an end. */
+  limit: number
   reporter: Reporter
 }
 
@@ -34,7 +32,7 @@ export class Outage {
     this.options = options
   }
 
-  /** @throws CliError with the exit code of `error` if a limited outage has lasted too long */
+  /** @throws CliError with the exit code of `error` if the outage has lasted too long */
   report(error: unknown): void {
     const now = performance.now()
     if (this.cause === undefined) {
@@ -43,8 +41,8 @@ export class Outage {
       this.reportAt = now + FIRST_REPORT_MS
     }
 
-    const {source, isLimited, reporter} = this.options
-    const isOver = isLimited && now - this.since > GIVE_UP_MS
+    const {source, limit, reporter} = this.options
+    const isOver = now - this.since > limit
     if (now < this.reportAt && !isOver) return
 
     const {message, hint, exitCode} = describeError(error)

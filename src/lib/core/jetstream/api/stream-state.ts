@@ -1,10 +1,10 @@
 // Requests the state of a stream for code that reads its messages. Here, "info" is the whole
 // response to STREAM.INFO, and "state" is the `StreamSummary` that is made from it.
 //
-// Readers wait for a leader for up to a minute, which is longer than `streamInfo` does.
+// Readers wait for a leader for up to a minute, which is longer than `streamInfo` does. A dry run
+// waits only until the timeout.
 
-import {type Integer, integerOrZero, minus, plus} from '#core/base/integers.ts'
-import {isObject, type Json} from '#core/base/json.ts'
+import {type Integer, minus, plus} from '#core/base/integers.ts'
 import {type Behaviour, inferOldVersion, serverHas} from '#core/base/server-versions.ts'
 import {delay} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -12,7 +12,13 @@ import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from './api.ts'
 import {NoLeaderError} from './api-error.ts'
 import {isOutage, Outage} from './outage.ts'
-import {infoFromAnyReplica, isFromLeader, type LeaderInfo, type StreamInfo} from './streams.ts'
+import {
+  infoFromAnyReplica,
+  isFromLeader,
+  isOnOneServer,
+  type LeaderInfo,
+  type StreamInfo,
+} from './streams.ts'
 
 const RETRY_MS = 250
 
@@ -37,6 +43,8 @@ export type StreamSummary = {
   replicas: number
   /** Whether only one server has the stream, also while it is moved or scaled. */
   isSingle: boolean
+  /** Otherwise it is from a replica without a leader, and may be old. */
+  isFromLeader: boolean
   isClustered: boolean
   cluster?: string
   /** The name of its server, if that is known. */
@@ -70,10 +78,6 @@ export const streamServerHas = (
 export const isAfterLast = (time: number, {lastTime}: StreamSummary): boolean =>
   time >= lastTime + 1
 
-/** A replica without a leader still answers, with a state that may be old. */
-export const isLeaderlessState = ({isClustered, isSingle, leader}: StreamSummary): boolean =>
-  isClustered && !isSingle && !leader
-
 /** @throws NoLeaderError (6) */
 export function requireLeader(info: StreamInfo): LeaderInfo {
   if (!isFromLeader(info)) throw new NoLeaderError()
@@ -103,7 +107,11 @@ export async function retryInOutage<T>(
   read: (isRetry: boolean) => Promise<T>,
   isRetried: (error: unknown) => boolean = isOutage,
 ): Promise<T> {
-  const outage = new Outage({source: `stream ${stream}`, isLimited: true, reporter: api.reporter})
+  const outage = new Outage({
+    source: `stream ${stream}`,
+    limit: api.outageLimit,
+    reporter: api.reporter,
+  })
   for (;;) {
     const isRetry = outage.cause !== undefined
     try {
@@ -124,44 +132,35 @@ export async function retryInOutage<T>(
 export const stateFromLeader = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
   toStreamSummary(requireLeader(await infoFromAnyReplica(api, stream)))
 
-/** Like `stateFromLeader`, but also accepts the state of a replica without a leader. */
-export const stateFromAnyReplica = async (
-  api: JetStreamApi,
-  stream: string,
-): Promise<StreamSummary> => toStreamSummary(await infoFromAnyReplica(api, stream))
-
 /** Like `stateFromLeader`, but waits for a leader for up to a minute. */
 export const waitForState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
   toStreamSummary(await waitForInfo(api, stream))
 
-export function toStreamSummary({config, state, cluster, created, ts}: Json): StreamSummary {
-  const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
-  const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
-  const consumerLimits = isObject(config) ? config.consumer_limits : undefined
-  const {name: clusterName, leader, replicas: followers} = isObject(cluster) ? cluster : {}
-  const metadata = isObject(config) && isObject(config.metadata) ? config.metadata : {}
+export function toStreamSummary(info: StreamInfo): StreamSummary {
+  const {config, state, cluster, created, ts} = info
   const readTime = (text: unknown) => Date.parse(String(text)) || 0
   return {
-    messages: integerOrZero(messages),
-    bytes: integerOrZero(bytes),
-    firstSequence: integerOrZero(first_seq),
-    firstTime: readTime(first_ts),
-    lastSequence: integerOrZero(last_seq),
-    lastTime: readTime(last_ts),
+    messages: state.messages,
+    bytes: state.bytes,
+    firstSequence: state.first_seq,
+    firstTime: readTime(state.first_ts),
+    lastSequence: state.last_seq,
+    lastTime: readTime(state.last_ts),
     created: String(created),
     // Server 2.9 does not report its time.
-    time: readTime(ts) || Math.max(readTime(last_ts), readTime(created)),
-    ts: ts ? String(ts) : undefined,
-    retention: String(retention),
-    replicas: Number(num_replicas),
-    isSingle: Number(num_replicas) === 1 && !followers,
-    leader: leader ? String(leader) : undefined,
+    time: readTime(ts) || Math.max(readTime(state.last_ts), readTime(created)),
+    ts: ts || undefined,
+    retention: config.retention ?? 'limits',
+    replicas: config.num_replicas ?? 1,
+    isSingle: isOnOneServer(info),
+    isFromLeader: isFromLeader(info),
+    leader: cluster?.leader || undefined,
     // Servers before 2.11 put no version into the metadata. Of these, only 2.10 sends `ts`.
-    version: String(metadata['_nats.ver'] ?? inferOldVersion(Boolean(ts))),
-    isClustered: Boolean(clusterName),
-    cluster: clusterName ? String(clusterName) : undefined,
-    allowsDirect: allow_direct === true,
-    limitsInactivity: isObject(consumerLimits) && Boolean(consumerLimits.inactive_threshold),
+    version: String(config.metadata?.['_nats.ver'] ?? inferOldVersion(Boolean(ts))),
+    isClustered: Boolean(cluster?.name),
+    cluster: cluster?.name || undefined,
+    allowsDirect: config.allow_direct === true,
+    limitsInactivity: Boolean(config.consumer_limits?.inactive_threshold),
   }
 }
 

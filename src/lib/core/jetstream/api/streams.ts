@@ -4,12 +4,14 @@
 // - `streamSettings` is for code that needs no state, and accepts any replica.
 // - `infoFromAnyReplica` is for displays, checks and repairs, which must work without a leader.
 
+import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError} from '#core/base/errors.ts'
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
 import {delay} from '#core/base/timer.ts'
 import {type JetStreamApi, RETRY_PAUSE_MS} from './api.ts'
-import {NoLeaderError, withErrorPrefix} from './api-error.ts'
+import {isNotFound, NoLeaderError, withErrorPrefix} from './api-error.ts'
 import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
 import {isOnline, markOffline, type Offline} from './offline.ts'
@@ -122,12 +124,13 @@ export type LeaderInfo = StreamInfo & {[FROM_LEADER]: true}
 /** What any replica can say about a stream. */
 export type StreamSettings = Pick<StreamInfo, 'config' | 'created' | 'ts'>
 
+/** Whether only one server has the stream, also while it is moved or scaled. */
+export const isOnOneServer = ({config, cluster}: StreamInfo): boolean =>
+  Number(config.num_replicas ?? 1) === 1 && !cluster?.replicas
+
 /** The only server of a stream counts as its leader. */
-export function isFromLeader(info: StreamInfo): info is LeaderInfo {
-  const {config, cluster} = info
-  const isSingle = Number(config.num_replicas ?? 1) === 1 && !cluster?.replicas
-  return !cluster?.name || isSingle || Boolean(cluster.leader)
-}
+export const isFromLeader = (info: StreamInfo): info is LeaderInfo =>
+  !info.cluster?.name || isOnOneServer(info) || Boolean(info.cluster.leader)
 
 export type ListedStream = StreamInfo | Offline<StreamInfo>
 
@@ -291,8 +294,8 @@ export async function listReachableStreams(
     api.list<Json>('STREAM.LIST', 'streams', {subject}),
   )
   const names =
-    listed.missing.length > 0
-      ? await streamNames(api.asIfPermitted).catch(() => undefined)
+    listed.missing.length > 0 || listed.isPaged
+      ? await streamNames(api.asIfPermitted, subject).catch(() => undefined)
       : undefined
   const listing = withoutDeleted(listed, names)
   const unreachable = new Map(listUnreachable(listing))
@@ -300,5 +303,16 @@ export async function listReachableStreams(
     .filter(isObject)
     .map(readStreamInfo)
     .map((info) => (unreachable.has(info.config.name) ? markOffline(info) : info))
+
+  // Streams move to an earlier page when others are deleted.
+  const known = new Set([...items.map(({config}) => config.name), ...unreachable.keys()])
+  const omitted = (names ?? []).filter((name) => !known.has(name))
+  await forEachConcurrently(omitted, CONCURRENCY.requests, async (name) => {
+    try {
+      items.push(await infoFromAnyReplica(api.asIfPermitted, name))
+    } catch (error) {
+      if (!isNotFound(error)) listing.missing.push(name)
+    }
+  })
   return {...listing, items}
 }

@@ -16,6 +16,7 @@ import {canAsk} from '#core/output/prompt/questions.ts'
 import {findFailedRequest, type JetStreamApi} from '../api/api.ts'
 import {isNotFound} from '../api/api-error.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
+import type {PurgedCount} from '../api/destructive/purged-count.ts'
 import {purgeStream} from '../api/destructive/requests.ts'
 import {withDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'
@@ -196,8 +197,8 @@ export async function purgeSubjects(
   bucket: string,
   requests: {filter: string; seq?: Integer}[],
   announcement: Announcement,
-): Promise<Integer[]> {
-  const counts = requests.map((): Integer => 0)
+): Promise<PurgedCount[]> {
+  const counts = requests.map((): PurgedCount => 0)
   await forEachConcurrently(requests.entries(), CONCURRENCY.requests, async ([i, request]) => {
     counts[i] = await withBucketNotFound(
       kind,

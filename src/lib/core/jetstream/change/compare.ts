@@ -24,7 +24,7 @@ import {withoutServerMetadata} from '../config/metadata.ts'
 import {formatSettingChange} from '../config/replaced.ts'
 import {deriveStream} from '../config/stream-fields.ts'
 import {keepSizeAndReplicas} from './complete.ts'
-import {withoutLeftoverStart} from './leftover-start.ts'
+import {withoutLeftoverStarts} from './leftover-start.ts'
 import {toRefusal} from './refusal.ts'
 import {getFields, type WantedConsumer, type WantedStream} from './wanted.ts'
 
@@ -35,11 +35,6 @@ function isHarmlessInBucket({field, old, new: wantedValue}: Difference): boolean
   if (field === 'allow_msg_ttl') return old === true
   return ['deny_delete', 'allow_direct', 'duplicate_window'].includes(field)
 }
-
-const withoutStartAtOne = (config: StreamConfig): StreamConfig => ({
-  ...config,
-  sources: config.sources?.map(withoutLeftoverStart),
-})
 
 /**
  * Compares a new stream with the one that has its name.
@@ -64,7 +59,7 @@ export async function checkSameStream(
   // Without a duplicate window in the request, the limits of the server choose one.
   const isIgnored = (one: Difference) =>
     bucket ? isHarmlessInBucket(one) : one.field === 'duplicate_window' && !config.duplicate_window
-  const all = listDifferences(withoutStartAtOne(before), withoutStartAtOne(config), fields)
+  const all = listDifferences(withoutLeftoverStarts(before), withoutLeftoverStarts(config), fields)
   const relevant = all.filter((one) => !isIgnored(one))
   if (relevant.length === 0 && !isKnownToDiffer) return
 

@@ -45,7 +45,7 @@ import {
 
 /**
  * Creates a stream. An existing one with the same configuration is left unchanged. If the server
- * has dropped a feature of the new stream, the stream is deleted again, unless it has messages.
+ * has dropped a feature of the new stream, the stream is deleted again, unless it was ever used.
  *
  * @returns `isExisting` is true only if the stream is known to have existed before
  * @throws CliError if the server is too old for the configuration, or (8) if the name is in use
@@ -84,8 +84,9 @@ async function createAsGiven(api: JetStreamApi, wanted: WantedStream, announceme
     ExitCode.Failed,
   )
   // Servers also claim to have created a stream that existed.
-  const isNewAndEmpty = !isExisting && info.state.messages === 0
-  if (error && isNewAndEmpty) await deleteStream(api, config.name, announcement)
+  const {messages, consumer_count: consumers, last_seq: last} = info.state
+  const isUnused = messages === 0 && consumers === 0 && last < (config.first_seq || 1)
+  if (error && !isExisting && isUnused) await deleteStream(api, config.name, announcement)
   if (error) throw error
   if (!isExisting) warnOfIgnoredValues(formatTitle(wanted), outcome, api.reporter)
   return {info, isExisting}

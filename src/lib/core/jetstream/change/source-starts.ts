@@ -1,40 +1,46 @@
-// A source with the start sequence 1 copies all messages. But if it keeps that start, a restart of
-// the server can bring back messages that were purged. So new sources get it only until they have
-// begun to copy.
-import {describeError} from '#core/base/errors.ts'
+// A source with the start sequence 1 copies all messages. But while it has that start, a restart of
+// the server can bring back deleted messages, and clients that create the stream without it fail.
+// So a source has it only until it copies.
+import {describeError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
-import {poll} from '#core/base/retry.ts'
+import {toJson} from '#core/base/json.ts'
+import {poll, retry} from '#core/base/retry.ts'
+import {shellLine} from '#core/base/text.ts'
 import {finishBeforeInterrupt} from '#core/os/signals.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {ApiError, ifFound, isNotFound} from '../api/api-error.ts'
+import {hasErrorCode, isNotFound} from '../api/api-error.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {sendStreamUpdate} from '../api/destructive/requests.ts'
 import {formatOrigin} from '../api/domains.ts'
+import {ErrorCode} from '../api/error-codes.ts'
 import {
-  infoFromAnyReplica,
   readStreamInfo,
+  type SourceState,
   type StreamConfig,
   type StreamInfo,
   type StreamSource,
   streamInfo,
 } from '../api/streams.ts'
 import {toUpdatedConfig} from '../config/metadata.ts'
-import {ifSuccessful} from '../hints/failure.ts'
-import {assessSources, describeSkipped, listAddedSources, toSourceKey} from './skipped-sources.ts'
+import {isInContact} from '../loss/origins.ts'
+import {formatOrigins, listSkippable, omitsStarts, toSourceKey} from './added-sources.ts'
+import {Contacts} from './contact.ts'
 import {formatTitle, type WantedStream} from './wanted.ts'
 
 const MAX_WAIT_MS = 5000
-/** A stream that has stored nothing for this long has copied all that its sources have. */
-const QUIET_MS = 500
-const POLL_MS = 25
-const MAX_REPLICAS = 5
+/** The source of a start that was left earlier has had its time to connect. */
+const REPEAT_WAIT_MS = 1000
+const POLL_MS = 50
+/** Each further attempt to read the stream gets this much more time. */
+const FIRST_TIMEOUT_MS = 1000
 
 /**
- * Sends a configuration with temporary starts for its new sources, where they need one.
+ * Sends a configuration with the start 1 for its new sources, and for those that still have it.
+ * Then it removes that start from the sources that copy.
  *
  * @param before undefined for a stream that is created
  */
-export async function sendWithSourceStarts<Sent extends {info: StreamInfo}>(
+export function sendWithSourceStarts<Sent extends {info: StreamInfo}>(
   api: JetStreamApi,
   wanted: WantedStream,
   before: StreamConfig | undefined,
@@ -42,75 +48,83 @@ export async function sendWithSourceStarts<Sent extends {info: StreamInfo}>(
   send: (wanted: WantedStream) => Promise<Sent>,
 ): Promise<Sent> {
   const {config} = wanted
-  const waitAndWarn = async (through: JetStreamApi, sources: StreamSource[]) => {
-    const inactive = await waitUntilCopying(through, config.name, sources)
-    if (inactive.length > 0) api.reporter.warn(describeSkipped(formatTitle(wanted), inactive))
-  }
-
-  // A start that a killed command has left must also stay until its source copies.
-  const losingStart = listSourcesLosingStart(before, config)
-  if (losingStart.length > 0) await waitAndWarn(api, losingStart)
-
-  const started = await chooseSources(api, wanted, before, announcement)
-  if (started.length === 0) return send(wanted)
+  if (omitsStarts(api, before)) return send(wanted)
+  const added = listSkippable(api, config, before).filter((source) => !source.opt_start_time)
+  const started = [...added, ...listUnwantedStarts(config, before)]
 
   const sendAndRemoveStarts = async () => {
-    const sent = await send({...wanted, config: setStart(config, started, 1)})
-    await waitAndWarn(api.unaborted, started)
-
-    try {
-      return {...sent, info: await removeStarts(api.unaborted, config.name, started, announcement)}
-    } catch (error) {
-      // Another client has deleted the stream, so no start is left.
-      if (isNotFound(error)) throw error
-      api.reporter.warn(
-        `${formatTitle(wanted)}: its new sources keep a temporary opt_start_seq: ${describeError(error).message}; to remove it, see "Add a source" in \`nats help cookbook\``,
-      )
-      return sent
-    }
+    const sent = await send({...wanted, config: setStart(config, started, 1)}).catch((error) => {
+      // For a user who may not read an existing stream, only the server can compare it.
+      if (added.length === 0 || !hasErrorCode(error, ErrorCode.StreamNameExist)) throw error
+      return send(wanted)
+    })
+    const patience = added.length > 0 ? MAX_WAIT_MS : undefined
+    const info = await removeStarts(api.unaborted, wanted, sent.info, announcement, patience)
+    return {...sent, info}
   }
   return finishBeforeInterrupt(sendAndRemoveStarts())
 }
 
-/** The sources that have the start 1 in `before`, and no start in `config`. */
-function listSourcesLosingStart(before: StreamConfig | undefined, config: StreamConfig) {
-  const withoutStart = (config.sources ?? []).filter((one) => !one.opt_start_seq).map(toSourceKey)
-  return (before?.sources ?? []).filter(
-    (source) => source.opt_start_seq === 1 && withoutStart.includes(toSourceKey(source)),
-  )
-}
-
-/** The sources that need a start, if this user can also remove it. */
-async function chooseSources(
+/**
+ * Removes the starts that `wanted` does not have from the sources that copy, and warns of the rest.
+ *
+ * @param patience how long to wait for a first contact, in milliseconds
+ * @returns `info`, unless a start was removed
+ * @throws ApiError (3) if another client has deleted the stream
+ */
+export async function removeStarts(
   api: JetStreamApi,
   wanted: WantedStream,
-  before: StreamConfig | undefined,
+  info: StreamInfo,
   announcement: Announcement,
-) {
-  const {config} = wanted
-  if (listAddedSources(config, before).length === 0) return []
+  patience = REPEAT_WAIT_MS,
+): Promise<StreamInfo> {
+  const sources = listUnwantedStarts(wanted.config, info.config)
+  if (sources.length === 0) return info
 
-  const readStream = async () => ({
-    existing: await ifFound(infoFromAnyReplica(api.asOptional, config.name)),
-  })
-  const found = await ifSuccessful(readStream())
-  // An update needs the state of its stream. The creation of a stream that exists changes nothing.
-  if (before ? !found?.existing : found?.existing) return []
+  let result = info
+  let {config} = info
+  let reason = 'it does not copy yet'
+  try {
+    // Another client may have edited the stream during the wait, so only `latest` is sent.
+    const {latest, copying} = await waitUntilCopying(api, config.name, sources, patience)
+    config = latest.config
+    const removable = listUnwantedStarts({...wanted.config, sources: copying}, config)
+    if (removable.length > 0) {
+      const update = toUpdatedConfig(setStart(config, removable, undefined))
+      result = readStreamInfo(await sendStreamUpdate(api, update, announcement))
+      config = result.config
+    }
+  } catch (error) {
+    if (isNotFound(error)) throw error
+    reason = describeError(error).message
+  }
 
-  const {startable} = await assessSources(api, config, found?.existing)
-  if (startable.length === 0) return []
-  const canRemove = before || (found && (await mayUpdate(api, config.name, announcement)))
-  if (canRemove) return startable
-  api.reporter.warn(describeSkipped(formatTitle(wanted), startable))
-  return []
+  const left = listUnwantedStarts(wanted.config, config)
+  if (left.length > 0) {
+    api.reporter.warn(
+      `${formatTitle(wanted)}: opt_start_seq 1 stays for the source ${formatOrigins(left)}: ${reason}. With it, a restart of the server can bring back deleted messages. To remove it later, repeat this command, or run: ${adviseEdit(setStart(config, left, undefined))}`,
+    )
+  }
+  return result
 }
 
-/** The update is invalid, so it changes nothing. Only a user with the permission gets an error of the API. */
-const mayUpdate = (api: JetStreamApi, name: string, announcement: Announcement) =>
-  sendStreamUpdate(api.asOptional, {name, num_replicas: MAX_REPLICAS + 1}, announcement).then(
-    () => true,
-    (error) => error instanceof ApiError,
+/** `--source` replaces the list, so the command has all sources. It shows the change, and asks. */
+function adviseEdit({name, sources}: StreamConfig): string {
+  const flags = (sources ?? []).flatMap((source) => {
+    const json = toJson(source)
+    return ['--source', json === toJson({name: source.name}) ? source.name : json]
+  })
+  return shellLine`nats stream edit ${name} ${flags}`
+}
+
+/** The sources that have no start in `wanted`, and the start 1 in `saved`. */
+function listUnwantedStarts(wanted: StreamConfig, saved?: StreamConfig): StreamSource[] {
+  const keys = saved?.sources?.filter((source) => source.opt_start_seq === 1).map(toSourceKey) ?? []
+  return (wanted.sources ?? []).filter(
+    (source) => !source.opt_start_seq && !source.consumer && keys.includes(toSourceKey(source)),
   )
+}
 
 function setStart(config: StreamConfig, sources: StreamSource[], start?: Integer): StreamConfig {
   const keys = sources.map(toSourceKey)
@@ -120,47 +134,46 @@ function setStart(config: StreamConfig, sources: StreamSource[], start?: Integer
 }
 
 /**
- * Waits until the sources are active, and have either shown a lag or have nothing left to copy.
- * Without the second condition, a restart directly afterwards can still skip a source.
- *
- * @returns the sources that have not become active
+ * Waits until each source has stored a message, or has had the time for it. Only then does a
+ * restart not skip it. A source whose origin has refused it is tried again too late for this wait.
  */
-async function waitUntilCopying(api: JetStreamApi, stream: string, sources: StreamSource[]) {
-  let inactive = sources
-  let withoutLag = sources
-  let lastChange: {sequence?: Integer; at: number} = {at: 0}
-
-  const observe = async () => {
-    const info = await ifSuccessful(streamInfo(api.with({timeout: QUIET_MS * 2}), stream))
-    if (!info) return false
-    const statesOf = (source: StreamSource) =>
-      (info.sources ?? []).filter((state) => formatOrigin(state) === formatOrigin(source))
-    const isActive = (source: StreamSource) =>
-      statesOf(source).length > 0 && statesOf(source).every(({active = -1}) => active >= 0)
-
-    const wasInactive = inactive.length > 0
-    inactive = inactive.filter((source) => !isActive(source))
-    const hasLag = (source: StreamSource) =>
-      isActive(source) && statesOf(source).every(({lag = 0}) => lag > 0)
-    withoutLag = withoutLag.filter((source) => !hasLag(source))
-    if (wasInactive || info.state.last_seq !== lastChange.sequence) {
-      lastChange = {sequence: info.state.last_seq, at: performance.now()}
-    }
-    const isQuiet = performance.now() - lastChange.at >= QUIET_MS
-    return inactive.length === 0 && (withoutLag.length === 0 || isQuiet)
-  }
-  await poll(observe, {timeout: MAX_WAIT_MS, interval: POLL_MS, until: Boolean})
-  return inactive
-}
-
-/** It reads the configuration again, because another client may have changed it meanwhile. */
-async function removeStarts(
+async function waitUntilCopying(
   api: JetStreamApi,
   stream: string,
   sources: StreamSource[],
-  announcement: Announcement,
-): Promise<StreamInfo> {
-  const {config} = await streamInfo(api, stream)
-  const withoutStarts = toUpdatedConfig(setStart(config, sources, undefined))
-  return readStreamInfo(await sendStreamUpdate(api, withoutStarts, announcement))
+  patience: number,
+) {
+  const contacts = new Contacts()
+  const start = performance.now()
+  // Only servers since 2.15 report the sequence.
+  const hasStored = ({seq, lag}: SourceState) => Boolean(seq || lag)
+
+  const observe = async () => {
+    const latest = await readDespiteElections(api, stream)
+    const states = latest.sources ?? []
+    const answering = states.filter((state) => contacts.isAnswering(state) || hasStored(state))
+    const statesOf = (source: StreamSource) =>
+      states.filter((state) => formatOrigin(state) === formatOrigin(source))
+    // A stream can have several sources with one origin, and old servers do not report their filters.
+    const holds = (source: StreamSource, test: (state: SourceState) => boolean) =>
+      statesOf(source).length > 0 && statesOf(source).every(test)
+
+    const copying = sources.filter((source) => holds(source, (one) => answering.includes(one)))
+    const isAwaited = (source: StreamSource) => {
+      // The messages of one source can be queued behind those of another.
+      if (copying.includes(source)) return !holds(source, hasStored) && states.some(({lag}) => lag)
+      if (holds(source, ({error}) => error !== undefined)) return false
+      return performance.now() - start < patience || holds(source, isInContact)
+    }
+    return {latest, copying, isDone: !sources.some(isAwaited)}
+  }
+  return poll(observe, {timeout: MAX_WAIT_MS, interval: POLL_MS, until: ({isDone}) => isDone})
 }
+
+/** Nobody answers a request that arrives while a stream gets a new leader. */
+const readDespiteElections = (api: JetStreamApi, stream: string) =>
+  retry((n) => streamInfo(api.asIfPermitted.with({timeout: n * FIRST_TIMEOUT_MS}), stream), {
+    timeout: api.timeout,
+    interval: POLL_MS,
+    shouldRetry: (error) => describeError(error).exitCode !== ExitCode.Auth,
+  })

@@ -30,12 +30,13 @@ export const getsFirstSubjects = (config: Json, before: Json = {}): boolean =>
 
 /**
  * Whether this program should set the default duplicate window itself. Since 2.14, servers give a
- * stream with sources none, so duplicates on its own subjects would go undetected. An existing
- * stream with several sources gets none: it would begin to drop messages if two sources use the
- * same IDs.
+ * stream with sources none, so duplicates on its own subjects would go undetected. A stream with
+ * several sources gets none: it would drop messages if two sources use the same IDs. A new bucket
+ * always gets it, because client libraries create it with one, and store its entries without IDs.
  */
 export const needsDefaultWindow = (config: StreamConfig, before?: StreamConfig): boolean =>
-  getsFirstSubjects(config, before) && (!before || config.sources?.length === 1)
+  getsFirstSubjects(config, before) &&
+  (config.sources?.length === 1 || (!before && config.name.startsWith('KV_')))
 
 /**
  * The duplicate window that the server chooses if the configuration has none. For a stream with

@@ -123,7 +123,7 @@ export class Pull implements Listener {
     this.lookUp = createConsumerLookup(api, info)
     this.outageReports = new Outage({
       source: `consumer ${this.lookUp.name}`,
-      isLimited: options.untilEmpty === true,
+      limit: options.untilEmpty ? api.outageLimit : Infinity,
       reporter: options.reporter,
     })
   }

@@ -76,7 +76,7 @@ export class Push implements Listener {
     this.options = options
     this.outage = new Outage({
       source: `consumer ${this.lookUp.name}`,
-      isLimited: options.untilEmpty === true,
+      limit: options.untilEmpty ? api.outageLimit : Infinity,
       reporter: options.reporter,
     })
 

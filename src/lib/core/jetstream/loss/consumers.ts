@@ -5,12 +5,7 @@
 import {type Integer, maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import {covers, matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {
-  type ConsumerConfig,
-  consumerInfo,
-  listFilters,
-  listReachableConsumers,
-} from '../api/consumers.ts'
+import {type ConsumerConfig, consumerInfo, listFilters} from '../api/consumers.ts'
 import {
   addLosses,
   type Loss,
@@ -29,6 +24,7 @@ import {
   estimateGivenUp,
   estimateUnwanted,
   GIVEN_UP,
+  listConsumersOnce,
   NO_INTEREST,
 } from './retention.ts'
 
@@ -91,7 +87,7 @@ export async function estimateTemporaryConsumer(
   const unwanted = await estimateUnwanted(api, stream)
   if (unwanted.messages > 0 || (await keepsDeadMessages(api))) return unwanted
 
-  const {items, missing: unreachable} = await listReachableConsumers(api, config.name)
+  const {items, missing: unreachable} = await listConsumersOnce(api, stream)
   const canGiveUp =
     unreachable.length > 0 || items.some(({config: {max_deliver = -1}}) => max_deliver > 0)
   return canGiveUp ? lossOfAtMost(state.messages, GIVEN_UP) : NO_LOSS

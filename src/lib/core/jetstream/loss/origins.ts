@@ -1,19 +1,24 @@
 import {CliError} from '#core/base/errors.ts'
-import {minInteger} from '#core/base/integers.ts'
+import {maxInteger, minInteger, minus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {ifFound} from '../api/api-error.ts'
+import {type ConsumerConfig, listReachableConsumers} from '../api/consumers.ts'
 import {addLosses, type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
 import type {StreamOperation} from '../api/destructive/operation.ts'
 import {formatOrigin} from '../api/domains.ts'
 import {isSystemStream} from '../api/name.ts'
+import {isOnline} from '../api/offline.ts'
 import {
   isNamed,
   type LeaderInfo,
+  readOrigin,
+  type SourceState,
   type StreamConfig,
   type StreamSource,
   streamInfo,
 } from '../api/streams.ts'
 import {sameValue} from '../config/fields.ts'
+import {ifSuccessful} from '../hints/failure.ts'
 import {estimateTemporaryConsumer} from './consumers.ts'
 import {type CopyOrigin, estimateCopies} from './copies.ts'
 
@@ -22,6 +27,12 @@ import {type CopyOrigin, estimateCopies} from './copies.ts'
  * offline.
  */
 const MAX_WAIT_MS = 1000
+
+/** An origin sends a heartbeat every second. */
+const MAX_SILENCE_NS = 3e9
+
+export const isInContact = ({active = -1}: SourceState): boolean =>
+  active >= 0 && active < MAX_SILENCE_NS
 
 /** The origins of a stream: the stream that it mirrors, and its sources. */
 export function listOrigins(config: StreamConfig | undefined): StreamSource[] {
@@ -80,7 +91,23 @@ export async function estimateOriginLoss(
     )
   }
 
+  if (info && target && before?.mirror && !after?.mirror) {
+    losses.push(await estimateEndOfMirror(api, info))
+  }
   return addLosses(losses)
+}
+
+/** What a mirror has not copied when it ends, it never gets. Its own lag can be old, or too low. */
+async function estimateEndOfMirror(api: JetStreamApi, copy: LeaderInfo): Promise<Loss> {
+  if (copy.mirror && isInContact(copy.mirror) && !copy.mirror.lag) return NO_LOSS
+  const origin = await readOrigin(api, copy)
+  const behind = origin
+    ? minInteger(minus(origin.state.last_seq, copy.state.last_seq), origin.state.messages)
+    : 0
+  return lossOfAtMost(
+    maxInteger(copy.mirror?.lag ?? 0, behind),
+    `its link to ${formatOrigin(copy.config.mirror!)}, and so lacks messages`,
+  )
 }
 
 /** Whether both copy from the same stream, whatever their filters are. */
@@ -127,8 +154,8 @@ async function estimateAtOrigin(
 }
 
 /**
- * A stream that mirrors a work queue, or has it as a source, removes the messages from the work
- * queue.
+ * A stream that mirrors a work queue, or has it as a source, removes the jobs that no worker keeps
+ * from the work queue.
  */
 async function estimateAddedOrigin(
   {origin, originApi}: CopyOrigin,
@@ -136,10 +163,30 @@ async function estimateAddedOrigin(
 ): Promise<Loss> {
   const name = formatOrigin(source)
   if (origin.config.retention === 'workqueue') {
-    return lossOfAtMost(origin.state.messages, `messages from work queue ${name}`)
+    return lossOfAtMost(
+      await countUnclaimedJobs(originApi, origin),
+      `messages from work queue ${name}`,
+    )
   }
   return {...(await estimateEndOfConsumer(originApi, origin, name)), isDelayed: true}
 }
+
+/** The jobs that a worker has not finished stay. The filters of workers never overlap. */
+async function countUnclaimedJobs(api: JetStreamApi, queue: LeaderInfo): Promise<number> {
+  const {config, state} = queue
+  if (state.messages === 0) return 0
+  const listed = await ifSuccessful(listReachableConsumers(api.asOptional, config.name))
+  const workers = listed?.items.filter(isOnline).filter(({config}) => !isCopier(config)) ?? []
+  const kept = workers.reduce(
+    (sum, worker) => sum + Number(worker.num_pending ?? 0) + Number(worker.num_ack_pending ?? 0),
+    0,
+  )
+  return Math.max(0, Number(state.messages) - kept)
+}
+
+/** The consumer of another mirror or source keeps a job only until it has copied it. */
+const isCopier = ({direct, sourcing, ack_policy: policy}: ConsumerConfig): boolean =>
+  Boolean(direct || sourcing) || policy === 'flow_control'
 
 /** A stream with retention `interest` deletes what it kept only for the copy. */
 async function estimateRemovedOrigin(

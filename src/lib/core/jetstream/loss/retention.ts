@@ -1,9 +1,10 @@
 import type {Integer} from '#core/base/integers.ts'
 import {matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {listFilters, listReachableConsumers} from '../api/consumers.ts'
+import {type ListedConsumer, listFilters, listReachableConsumers} from '../api/consumers.ts'
 import {type Loss, lossOfAtMost, mergeLosses, NO_LOSS} from '../api/destructive/loss.ts'
 import {isOnline} from '../api/offline.ts'
+import type {Listing} from '../api/pages.ts'
 import type {LeaderInfo} from '../api/streams.ts'
 import {sumMessages} from '../api/subject-list.ts'
 import {listSubjectsIfCheap} from '../read/subjects.ts'
@@ -13,6 +14,24 @@ import {listSubjectsIfCheap} from '../read/subjects.ts'
 export const NO_INTEREST = 'messages without interest'
 export const GIVEN_UP = 'messages that consumers gave up on'
 
+/** A plan estimates the changes of all consumers from one `LeaderInfo`, so they share its lists. */
+const listsByInfo = new WeakMap<
+  LeaderInfo,
+  {subjects?: ReturnType<typeof listSubjectsIfCheap>; consumers?: Promise<Listing<ListedConsumer>>}
+>()
+
+function listSubjectsOnce(api: JetStreamApi, info: LeaderInfo) {
+  const lists = listsByInfo.getOrInsert(info, {})
+  lists.subjects ??= listSubjectsIfCheap(api, info)
+  return lists.subjects
+}
+
+export function listConsumersOnce(api: JetStreamApi, info: LeaderInfo) {
+  const lists = listsByInfo.getOrInsert(info, {})
+  lists.consumers ??= listReachableConsumers(api, info.config.name)
+  return lists.consumers
+}
+
 /** The number of messages on some subjects; all messages if there are too many subjects to count. */
 export async function countSelected(
   api: JetStreamApi,
@@ -20,7 +39,7 @@ export async function countSelected(
   selects: (subject: string) => boolean,
 ): Promise<Integer> {
   const {messages} = info.state
-  const subjects = messages > 0 ? await listSubjectsIfCheap(api, info) : []
+  const subjects = messages > 0 ? await listSubjectsOnce(api, info) : []
   return subjects ? sumMessages(subjects.filter(({name}) => selects(name))) : messages
 }
 
@@ -32,7 +51,7 @@ export async function estimateUnwanted(api: JetStreamApi, stream: LeaderInfo): P
   const {config, state} = stream
   if (config.retention !== 'interest' || state.messages === 0) return NO_LOSS
 
-  const {items} = await listReachableConsumers(api, config.name)
+  const {items} = await listConsumersOnce(api, stream)
   const filters = items.flatMap((consumer) => listFilters(consumer.config))
   if (filters.includes('>')) return NO_LOSS
 
@@ -42,13 +61,11 @@ export async function estimateUnwanted(api: JetStreamApi, stream: LeaderInfo): P
 }
 
 /** A new replica of a consumer does not know which messages failed, and takes them as acknowledged. */
-export async function estimateGivenUp(
-  api: JetStreamApi,
-  {config, state}: LeaderInfo,
-): Promise<Loss> {
+export async function estimateGivenUp(api: JetStreamApi, stream: LeaderInfo): Promise<Loss> {
+  const {config, state} = stream
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
 
-  const {items, missing} = await listReachableConsumers(api, config.name)
+  const {items, missing} = await listConsumersOnce(api, stream)
   const mayHaveFailed = items
     .filter(isOnline)
     .some(

@@ -21,10 +21,10 @@ import {
 import {
   isBucket,
   type StreamSummary,
-  stateFromAnyReplica,
   stateFromLeader,
+  toStreamSummary,
 } from '../api/stream-state.ts'
-import {streamInfo} from '../api/streams.ts'
+import {infoFromAnyReplica, streamInfo} from '../api/streams.ts'
 import {countMessagesOfFilter} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
 import {type DirectMessage, getDirect, toStoredMessage} from './direct-message.ts'
@@ -125,7 +125,9 @@ export class LeafGetter {
     const {api, stream, shared} = this
     this.hasRequestedState = shared.stateRequest === undefined
     // Other getters wait for the same request, so the signal of this one must not abort it.
-    shared.stateRequest ??= api.unaborted.safetyCheck((api) => stateFromAnyReplica(api, stream))
+    shared.stateRequest ??= api.unaborted.safetyCheck((api) =>
+      infoFromAnyReplica(api, stream).then(toStreamSummary),
+    )
     try {
       return await shared.stateRequest
     } catch (error) {

@@ -18,7 +18,7 @@ import {ELECTION_MS, type JetStreamApi} from '../api/api.ts'
 import {isNotFound, NoLeaderError} from '../api/api-error.ts'
 import {createDisconnectedError, Outage} from '../api/outage.ts'
 import {LargeResponseError} from '../api/response-size.ts'
-import {isLeaderlessState, type StreamSummary} from '../api/stream-state.ts'
+import type {StreamSummary} from '../api/stream-state.ts'
 import {StreamIdentity, StreamReplacedError} from './identity.ts'
 import {stateIfPermitted} from './method.ts'
 import type {OrderedConsumer} from './ordered.ts'
@@ -84,7 +84,8 @@ export class ReadSession {
     this.reporter = reporter
     this.isFollowing = isFollowing
     this.hasBegun = resumes === true
-    this.outage = new Outage({source: `stream ${stream}`, isLimited: !isFollowing, reporter})
+    const limit = isFollowing ? Infinity : api.outageLimit
+    this.outage = new Outage({source: `stream ${stream}`, limit, reporter})
   }
 
   /**
@@ -130,7 +131,7 @@ export class ReadSession {
   /** For direct gets: while the stream has no leader, warn and go on instead of waiting for one. */
   allowReadingWithoutLeader(): void {
     this.waitsForLeader = false
-    if (this.state && isLeaderlessState(this.state)) this.warnOfNoLeader()
+    if (this.state?.isFromLeader === false) this.warnOfNoLeader()
   }
 
   private warnOfNoLeader(): void {

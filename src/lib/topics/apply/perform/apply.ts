@@ -4,6 +4,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {replaceHintForApply} from '#core/jetstream/hints/explain.ts'
+import {forwardTo, type Notice} from '#core/output/reporter.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {type Change, type ConsumerChange, isScaled, isStreamChange} from '../plan/change.ts'
 import {fitsReplicas} from './needs.ts'
@@ -45,6 +46,13 @@ export async function applyChanges(
 ): Promise<ApplyOutcome[]> {
   const {interrupt, report} = options
   const outcomes = new Map<Change, ApplyOutcome>()
+  // Changes run at the same time. Their warnings are printed at the end, in the order of the plan.
+  const warnings = new Map(changes.map((change) => [change, [] as Notice[]]))
+  const holdWarnings = (change: Change) =>
+    forwardTo((notice) =>
+      notice.isWarning ? warnings.get(change)!.push(notice) : api.reporter.report(notice),
+    )
+
   const apply = async (one: Ordered): Promise<ApplyOutcome> => {
     const {change, needed} = one
     const earlier = needed.map((other) => outcomes.get(other)!)
@@ -57,7 +65,7 @@ export async function applyChanges(
     const obstacle = findObstacle(change, earlier, interrupt.aborted && previousOwners.length === 0)
     const outcome: ApplyOutcome = obstacle
       ? {change, status: 'skipped', ...obstacle}
-      : await attempt(api, one, changes, options)
+      : await attempt(api.with({reporter: holdWarnings(change)}), one, changes, options)
     if (outcome.status === 'done' || previousOwners.length === 0) return outcome
     return {
       ...outcome,
@@ -75,6 +83,7 @@ export async function applyChanges(
 
   const all = ordered.map((change) => outcomes.get(change)!)
   for (const outcome of all) if (outcome.isPostponed) report(outcome)
+  for (const notice of [...warnings.values()].flat()) api.reporter.report(notice)
   return all
 }
 

@@ -10,6 +10,7 @@ import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {type StreamConfig, streamSettings} from '#core/jetstream/api/streams.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, toBucketName} from '#core/jetstream/bucket/kind.ts'
+import {withoutLeftoverStarts} from '#core/jetstream/change/leftover-start.ts'
 import {createStream, putConsumer, updateStream} from '#core/jetstream/change/send.ts'
 import {readSaved} from '#core/jetstream/change/verify.ts'
 import type {OpenField} from '#core/jetstream/change/wanted.ts'
@@ -148,13 +149,14 @@ async function checkSaved(
   if (!change.after || change.differences.length === 0) return
 
   const before: Json = {...change.before}
-  const sent: Json = {...change.after}
+  const sent: Json = {...withoutLeftoverStarts(change.after)}
   // The server chooses these values if none is sent.
   for (const field of Object.keys(LIMITED_BY_SERVER)) if (!sent[field]) delete before[field]
   if (change.kind === 'stream' && change.before) {
     for (const field of listOpenFields(change.after, change.before)) delete sent[field]
   }
-  const {unsaved} = await readSaved(api, {before, sent, fields: getAssetFields(change)}, read)
+  const readConfig = async () => ({config: withoutLeftoverStarts((await read()).config)})
+  const {unsaved} = await readSaved(api, {before, sent, fields: getAssetFields(change)}, readConfig)
   if (unsaved.length === 0) return
 
   const fields = unsaved.join(', ')

@@ -15,6 +15,7 @@ import {
   streamNames,
   streamSettings,
 } from '#core/jetstream/api/streams.ts'
+import {withoutLeftoverStarts} from '#core/jetstream/change/leftover-start.ts'
 import {createStream, putConsumer, updateStream} from '#core/jetstream/change/send.ts'
 import {withoutServerMetadata} from '#core/jetstream/config/metadata.ts'
 import {checkUnchanged, conflict, isSameConfig} from '#core/jetstream/loss/check.ts'
@@ -163,18 +164,21 @@ async function createOrFind(
   const initial = {...config, ...first, sealed: false}
   const deadline = createDeadline(api)
   const create = () => createStream(api, {config: initial}, announcement)
-  await retryUntil(api, deadline, create).catch(async (error) => {
+  const {info} = await retryUntil(api, deadline, create).catch(async (error) => {
     const found = await retryUntil(api, deadline, () => ifFound(streamSettings(api, config.name)))
     // Another client could have created the stream.
-    if (!found || !isSameConfig('stream', {...found.config, ...first}, initial)) {
-      throw error
-    }
+    const isOurs = (saved: StreamConfig) =>
+      isSameConfig('stream', withoutLeftoverStarts(saved), withoutLeftoverStarts(initial))
+    if (!found || !isOurs({...found.config, ...first})) throw error
+    return {info: found}
   })
 
   // The server needs first_seq only to create the stream.
   if (first.first_seq || config.sealed) {
+    // A source that does not copy yet keeps its start.
+    const created = {...config, sources: info.config.sources}
     await retryUntil(api, deadline, () =>
-      updateStream(api, {...config, sealed: false}, {config}, announcement),
+      updateStream(api, {...created, sealed: false}, {config: created}, announcement),
     )
   }
 }

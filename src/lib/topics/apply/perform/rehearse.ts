@@ -102,7 +102,11 @@ function isolated(config: StreamConfig, name: string): StreamConfig {
     sealed: false,
     subjects: subjects.length > 0 ? subjects.map((subject) => `${name}.${subject}`) : undefined,
     mirror: mirror && isolatedOrigin(mirror, name),
-    sources: sources?.map((source) => isolatedOrigin(source, name)),
+    // With a start of its own, nobody waits for a source that cannot copy.
+    sources: sources?.map((source) => ({
+      ...isolatedOrigin(source, name),
+      ...(!source.opt_start_time && {opt_start_seq: source.opt_start_seq || 1}),
+    })),
     subject_transform: transform && withPrefix(transform),
     republish: republish && withPrefix(republish),
   }

@@ -2,24 +2,37 @@ import {forEachConcurrently} from '#core/base/concurrent.ts'
 import type {Json} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {ifFound} from '#core/jetstream/api/api-error.ts'
+import {ifFound, NoLeaderError} from '#core/jetstream/api/api-error.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
-import {type LeaderInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {
+  type LeaderInfo,
+  type StreamConfig,
+  streamInfo,
+  streamSettings,
+} from '#core/jetstream/api/streams.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 import type {Wanted} from '../read/read.ts'
 
 /** The streams and consumers of the files that exist on the server. */
 export type Existing = {
   streams: Map<string, LeaderInfo>
+  /** The settings of the streams without a leader. They are not in `streams`. */
+  leaderless: Map<string, StreamConfig>
   /** Returns undefined if the stream or consumer does not exist. */
   findConfig(asset: Asset): Json | undefined
 }
 
 export async function readExisting(api: JetStreamApi, wanted: Wanted): Promise<Existing> {
   const streams = new Map<string, LeaderInfo>()
+  const leaderless = new Map<string, StreamConfig>()
   await forEachConcurrently(wanted.keys(), CONCURRENCY.requests, async (name) => {
-    const info = await ifFound(streamInfo(api, name))
-    if (info) streams.set(name, info)
+    try {
+      const info = await ifFound(streamInfo(api, name))
+      if (info) streams.set(name, info)
+    } catch (error) {
+      if (!(error instanceof NoLeaderError)) throw error
+      leaderless.set(name, (await streamSettings(api, name)).config)
+    }
   })
 
   const wantedConsumers = [...streams.keys()].flatMap((stream) =>
@@ -33,9 +46,10 @@ export async function readExisting(api: JetStreamApi, wanted: Wanted): Promise<E
 
   return {
     streams,
+    leaderless,
     findConfig: (asset) =>
       asset.consumer === undefined
-        ? streams.get(asset.stream)?.config
+        ? (streams.get(asset.stream)?.config ?? leaderless.get(asset.stream))
         : consumersByTitle.get(formatAssetTitle(asset)),
   }
 }

@@ -32,6 +32,7 @@ import {forbiddenBy, isMarked} from './protection.ts'
  *
  * @param set the name from `--set`, which its members have in their metadata
  * @param changes the other changes
+ * @param leaderless streams of the files, which are left as they are
  * @throws CliError if a listing is incomplete; UsageError if the files define only resources of
  *   others, or have consumers of a stream that would be deleted
  */
@@ -40,11 +41,15 @@ export async function findObsolete(
   wanted: Wanted,
   set: string,
   changes: Change[],
+  leaderless: ReadonlyMap<string, unknown>,
 ): Promise<Change[]> {
   const isInSet = (config: Json) => getMetadata(config)[APPLY_SET_KEY] === set
   const all = await listReachableStreams(api)
-  checkReached(listUnreachable(all), 'streams')
-  const streams = all.items.filter(isOnline).filter(({config}) => !isTemporaryStream(config))
+  const unreachable = listUnreachable(all).filter(([name]) => !leaderless.has(name))
+  checkReached(unreachable, 'streams')
+  const streams = all.items
+    .filter(isOnline)
+    .filter(({config}) => !isTemporaryStream(config) && !leaderless.has(config.name))
   const removals: Change[] = []
   let remainingInSet = changes.filter(({action}) => action === 'create').length
 
@@ -106,7 +111,7 @@ export async function findObsolete(
       'add the stream definition, or remove the consumer definitions',
     )
   }
-  if (removals.length > 0 && remainingInSet === 0 && wanted.size > 0) {
+  if (removals.length > 0 && remainingInSet === 0 && wanted.size + leaderless.size > 0) {
     throw new UsageError(
       `--prune would delete all of set ${set}, because the files define none of its resources`,
       'check -f and --set; to delete the whole set, apply a file with only `streams: []`',

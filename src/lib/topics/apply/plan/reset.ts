@@ -5,25 +5,14 @@ import type {Json} from '#core/base/json.ts'
 import {serverHas} from '#core/base/server-versions.ts'
 import {isZero} from '#core/jetstream/config/fields.ts'
 import {APPLY_FIELDS_KEY, APPLY_SET_KEY, getMetadata} from '#core/jetstream/config/set-marks.ts'
+import {needsDefaultWindow} from '#core/jetstream/config/stream-fields.ts'
 import {configure} from '../config/configure.ts'
 import {type Asset, getAssetFields} from '../config/defaults.ts'
 import type {Wanted, WantedEntry, WantedStream} from '../read/read.ts'
 import {compareAsset, toTopField} from './compare.ts'
 import type {Existing} from './existing.ts'
+import {isRiskyReset} from './reset-risks.ts'
 
-/**
- * The files of an environment often set these fields, and a reset because such a file was forgotten
- * would do harm without deleting a message at once.
- */
-const RISKY_FIELDS = [
-  'num_replicas',
-  'placement',
-  'subjects',
-  'mirror',
-  'sources',
-  'filter_subject',
-  'filter_subjects',
-]
 const NAME_FIELDS = ['name', 'durable_name']
 
 type Options = {set: string; prune?: boolean; version: string}
@@ -86,33 +75,38 @@ function chooseResets(
   }
 
   const resets: Json = {}
-  const riskyResets: string[] = []
+  const changing: string[] = []
   for (const field of removed) {
     // A newer version of this program may have recorded the field.
     if (!Object.hasOwn(getAssetFields(asset), field)) continue
     // Older servers refuse this for a stream with consumers.
     if (field === 'consumer_limits' && !serverHas(version, 'mayIgnoreUnsetConsumerLimits')) continue
 
-    const value = chooseResetValue(field, given, version)
+    const value = chooseResetValue(asset, field, given, version)
     const effect = findEffect({[field]: value})
     if (effect?.action === 'recreate') continue
 
     resets[field] = value
     const isChanged = effect?.differences.some((one) => toTopField(one) === field)
     // Subjects in the other files also remove a mirror, which cannot be undone.
-    if (field === 'mirror' || (isChanged && RISKY_FIELDS.includes(field))) riskyResets.push(field)
+    if (field === 'mirror' || isChanged) changing.push(field)
   }
 
   // Some fields change only together: `subject_delete_marker_ttl` keeps `allow_msg_ttl` on.
   const fixed = Object.keys(resets).length > 1 ? findEffect(resets)?.fixed : []
   for (const field of fixed ?? []) delete resets[field]
-  return {resets, riskyResets}
+
+  if (changing.length === 0) return {resets, riskyResets: []}
+  const after = configure(asset, before, {...given, ...resets})
+  return {resets, riskyResets: changing.filter((field) => isRiskyReset(asset, field, after))}
 }
 
-/** Null would give a duplicate window to a stream with only sources, but a new one has none. */
-function chooseResetValue(field: string, {sources, subjects}: Json, version: string): 0 | null {
+/** Null would give a duplicate window to a stream with sources that gets none if it is new. */
+function chooseResetValue(asset: Asset, field: string, given: Json, version: string): 0 | null {
   const hasNoWindow =
-    !isZero(sources) && isZero(subjects) && serverHas(version, 'sourcesWithoutDuplicateWindow')
+    !isZero(given.sources) &&
+    !needsDefaultWindow({...given, name: asset.stream}) &&
+    serverHas(version, 'sourcesWithoutDuplicateWindow')
   return field === 'duplicate_window' && hasNoWindow ? 0 : null
 }
 

@@ -12,7 +12,7 @@ import {forwardTo} from '#core/output/reporter.ts'
 import {type Print, startBackups} from '../concurrent.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {backupFolders, refuseDash} from '../folder.ts'
-import {describeRedelivering} from '../omissions.ts'
+import {describeRedelivering, failIfIncomplete} from '../omissions.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
 
 /** `backup account` and `account backup`. */
@@ -99,9 +99,12 @@ export abstract class BackupAccountCommand extends NatsCommand {
       ])
     }
 
-    if (failed.length === 0) return result
-    this.log(listFailures('Backup Failures', failed))
-    throw asError('the backup failed', outcome, result)
+    if (failed.length > 0) {
+      this.log(listFailures('Backup Failures', failed))
+      throw asError('the backup failed', outcome, result)
+    }
+    failIfIncomplete(outcome.done, result)
+    return result
   }
 
   private logTotals(target: string, streams: StreamInfo[]): void {

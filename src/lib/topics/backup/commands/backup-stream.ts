@@ -4,7 +4,7 @@ import {checkName} from '#core/jetstream/api/name.ts'
 import {checkExists} from '#core/jetstream/api/streams.ts'
 import {bytes as humanBytes} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
-import {describeRedelivering} from '../omissions.ts'
+import {describeRedelivering, failIfIncomplete} from '../omissions.ts'
 import {type ArchiveNaming, renderSaved, saveStream} from '../save.ts'
 
 /** `backup stream` and `stream backup`. */
@@ -56,6 +56,7 @@ export abstract class BackupStreamCommand extends NatsCommand {
     if (progress) this.log(` done! [${progress.summary()}]\n`)
     this.log(renderSaved(saved))
     if (redelivering.length > 0) this.notice(describeRedelivering(redelivering))
+    failIfIncomplete([saved], saved)
     return saved
   }
 }

@@ -2,7 +2,7 @@
 
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {readOrigin, type StreamConfig} from '#core/jetstream/api/streams.ts'
-import {findMissingOrigins} from '#core/jetstream/change/warnings.ts'
+import {findOriginWarnings} from '#core/jetstream/change/warnings.ts'
 import {shortList} from '#core/output/human.ts'
 import {copiesFrom, sortByNeeds} from '../order.ts'
 import {describeSkipping, hasStarted} from './mirrors.ts'
@@ -19,6 +19,8 @@ import {describeHole, planSource} from './sources.ts'
  */
 export async function planCopies(api: JetStreamApi, plans: RestorePlan[], laterNames: string[]) {
   const configs = plans.map(({backup}) => backup.config)
+  const findPlanned = (name: string) =>
+    laterNames.includes(name) ? {hasConsumers: true} : undefined
   const warnings: string[] = []
   for (const plan of plans) {
     const {config} = plan.backup
@@ -34,7 +36,7 @@ export async function planCopies(api: JetStreamApi, plans: RestorePlan[], laterN
     const title = `Stream ${config.name}`
     // One of the texts may already say that an origin is missing.
     if (texts.size === 0) {
-      warnings.push(...(await findMissingOrigins(api, title, config, undefined, laterNames)))
+      warnings.push(...(await findOriginWarnings(api, title, config, undefined, findPlanned)))
     }
     for (const text of texts) {
       const names = shortList(listAllCopies(config, configs).map(({name}) => name)).join(', ')

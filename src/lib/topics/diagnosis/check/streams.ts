@@ -3,16 +3,17 @@ import {Flags, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {withErrorPrefix} from '#core/jetstream/api/api-error.ts'
+import {readServerTime} from '#core/jetstream/api/clock.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import {infoFromAnyReplica, readOrigin, streamSettings} from '#core/jetstream/api/streams.ts'
+import {infoFromAnyReplica, readOrigin} from '#core/jetstream/api/streams.ts'
 import {Bucket, readOperation} from '#core/jetstream/bucket/keys.ts'
 import {checkBucket, KV, readBucket} from '#core/jetstream/bucket/kind.ts'
 import {mirrorProblems} from '#core/jetstream/health/mirror.ts'
 import {FROM_REPLICA, getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import {checkSubject} from '#core/message/subject.ts'
-import {counted, duration, serverClock} from '#core/output/human.ts'
+import {counted, duration} from '#core/output/human.ts'
 import {
   consumerThresholdFlags,
   findLagLimit,
@@ -185,7 +186,7 @@ export const message = defineCheck({
     return prepared('Stream Message', async (target) => {
       const api = await target.jetstream()
       const [now, {stored, notes}] = await allInOrder([
-        readServerClock(api, stream),
+        readServerTime(api, stream),
         getLastMessage(api, stream, subject),
       ])
       if (!stored) {
@@ -227,12 +228,6 @@ export const message = defineCheck({
     })
   },
 })
-
-/** Reads the clock of the server, or our own clock if that is not permitted. */
-async function readServerClock(api: JetStreamApi, stream: string): Promise<number> {
-  const info = await api.optional((api) => streamSettings(api, stream))
-  return info ? serverClock(info) : Date.now()
-}
 
 /** Converts seconds since 1970, such as `1700000000.5`, to milliseconds. */
 function parseUnixTime(body: string): number | undefined {

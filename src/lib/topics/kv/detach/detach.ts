@@ -11,6 +11,7 @@ import {untilAborted, waitAtMost} from '#core/base/timer.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {hasErrorCode} from '#core/jetstream/api/api-error.ts'
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {addPurged, type PurgedCount} from '#core/jetstream/api/destructive/purged-count.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
@@ -125,7 +126,7 @@ export async function renameKeys(
   name: string,
   context: ReadContext & {interrupt: AbortSignal},
   lifetimesBeforeEdit?: Lifetimes,
-): Promise<{stored: number; removed: Integer}> {
+): Promise<{stored: number; removed: PurgedCount}> {
   try {
     const renaming = copyAndPurge(api, name, context, lifetimesBeforeEdit)
     // Waits without a limit, but after a signal only for STOP_MS: a server that does not answer
@@ -173,7 +174,7 @@ async function copyAndPurge(
 
   // The user is not asked, because only expired and copied entries are purged.
   const announcement = Announcement.forOwnData(detached.stream)
-  let removedExpired: Integer = 0
+  let removedExpired: PurgedCount = 0
   if (lifetimes.needsTtl && !copier.allowsTtl) {
     if (!lifetimesBeforeEdit?.needsTtl) context.reporter.warn(describeTtlChange(name))
     // Once TTLs are enabled, the server removes the expired entries. A second run would then copy
@@ -183,7 +184,7 @@ async function copyAndPurge(
       seq: plus(revision, 1),
     }))
     const counts = await purgeSubjects(api, KV, name, requests, announcement)
-    removedExpired = counts.reduce(plus, 0)
+    removedExpired = addPurged(counts)
     await updateConfig(detached, (config) => ({...config, allow_msg_ttl: true}))
     copier.allowsTtl = true
   }
@@ -200,7 +201,7 @@ async function copyAndPurge(
     const {[OLD_PREFIX_KEY]: _, ...metadata} = config.metadata ?? {}
     return {...config, metadata}
   })
-  return {stored: copier.storedCopies, removed: plus(removedExpired, removedOriginals)}
+  return {stored: copier.storedCopies, removed: addPurged([removedExpired, removedOriginals])}
 }
 
 /** The originals may have come from a replica that is behind, so this asks the leader. */

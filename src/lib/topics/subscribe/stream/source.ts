@@ -3,8 +3,8 @@ import {toRequirement} from '#core/base/server-versions.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
-import {currentEnd, stateFromAnyReplica, streamServerHas} from '#core/jetstream/api/stream-state.ts'
-import {streamNames} from '#core/jetstream/api/streams.ts'
+import {currentEnd, streamServerHas, toStreamSummary} from '#core/jetstream/api/stream-state.ts'
+import {infoFromAnyReplica, streamNames} from '#core/jetstream/api/streams.ts'
 import {checkSequence, warnIfBeyond} from '#core/jetstream/read/check-sequence.ts'
 import {stateIfPermitted} from '#core/jetstream/read/method.ts'
 import type {Start} from '#core/jetstream/read/position.ts'
@@ -96,7 +96,7 @@ export async function planSlice(
 /** --direct takes the state from any replica. Other reads wait for the stream's leader. */
 const fetchStateIfPermitted = (api: JetStreamApi, stream: string, {direct}: SubscribeFlags) =>
   direct
-    ? api.ifPermitted((api) => stateFromAnyReplica(api, stream))
+    ? api.ifPermitted((api) => infoFromAnyReplica(api, stream).then(toStreamSummary))
     : stateIfPermitted(api, stream)
 
 export function startFromFlags(flags: SubscribeFlags): Start {

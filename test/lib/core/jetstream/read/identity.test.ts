@@ -1,6 +1,7 @@
 import {expect, test} from 'vitest'
 import {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {toStreamSummary} from '#core/jetstream/api/stream-state.ts'
+import {readStreamInfo} from '#core/jetstream/api/streams.ts'
 import {StreamIdentity} from '#core/jetstream/read/identity.ts'
 import {connectAsCommand} from '#support/servers/connection.ts'
 import {startServer} from '#support/servers/server.ts'
@@ -51,7 +52,10 @@ async function check(messages: Messages, {compares = false, created = 0, read = 
     },
   })
 
-  const identity = new StreamIdentity('S', toStreamSummary(describeStream({1: 1, 2: 2})))
+  const identity = new StreamIdentity(
+    'S',
+    toStreamSummary(readStreamInfo(describeStream({1: 1, 2: 2}))),
+  )
   if (read) identity.note({sequence: 3, pending: 0, time: Date.parse(toTime(3))})
   const result = await identity.check(api, compares).then(
     () => 'same',

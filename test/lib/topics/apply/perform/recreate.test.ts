@@ -28,6 +28,11 @@ class RefusingApi extends JetStreamApi {
   refuses = (_subject: string, _payload: Json) => false
   meanwhile = async () => {}
 
+  /** Each change of a plan has its own reporter. */
+  override with(changes: Parameters<JetStreamApi['with']>[0]): JetStreamApi {
+    return changes.reporter ? this : super.with(changes)
+  }
+
   override async request<T extends object>(subject: string, payload?: object): Promise<T> {
     if (this.isDeleted && this.refuses(subject, (payload ?? {}) as Json)) throw new Error('refused')
     const answer = await super.request<T>(subject, payload, 10_000)

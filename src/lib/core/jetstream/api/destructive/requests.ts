@@ -9,6 +9,7 @@ import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers
 import {findRealName, nameForSubjects} from '../mapped-stream.ts'
 import type {StreamConfig} from '../streams.ts'
 import {ALL_STREAMS, type Announcement} from './announcement.ts'
+import type {PurgedCount} from './purged-count.ts'
 
 /**
  * A new mirror or source can empty a work queue. Commands use `createStream`, which checks the
@@ -66,13 +67,13 @@ export async function purgeStream(
   selection: PurgeSelection,
   announcement: Announcement,
   {timeout, canRepeat}: {timeout?: number; canRepeat?: boolean} = {},
-): Promise<Integer> {
+): Promise<PurgedCount> {
   announcement.check(stream)
   // No message is below sequence 1, but the server treats 0 and 1 as no limit and would delete
   // everything.
   if (selection.seq !== undefined && selection.seq <= 1) return 0
   const {purged} = await api.request(`STREAM.PURGE.${stream}`, selection, timeout, canRepeat)
-  return integerOrZero(purged)
+  return purged === undefined ? undefined : integerOrZero(purged)
 }
 
 /** @param message.no_erase do not overwrite the message on the disk, which is faster */

@@ -1,0 +1,42 @@
+import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {adviseOnFewerReplicas} from '#core/jetstream/change/fewer-replicas.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {configure} from '../config/configure.ts'
+import {formatAssetTitle} from '../config/defaults.ts'
+import type {Wanted} from '../read/read.ts'
+import type {Change} from './change.ts'
+import {compareAsset} from './compare.ts'
+
+/**
+ * A stream without a leader stops no other change. It gets none itself, because only a leader knows
+ * what a change deletes. Its consumers and keys cannot be read.
+ *
+ * @param leaderless the settings that a replica has reported
+ */
+export function planLeaderless(
+  files: Wanted,
+  leaderless: Map<string, StreamConfig>,
+  version: string,
+  reporter: Reporter,
+): Change[] {
+  return [...leaderless].flatMap(([stream, before]): Change[] => {
+    const {config: given = {}, consumers, keys} = files.get(stream)!
+    const after = configure({stream}, before, given) as StreamConfig
+    const {differences = []} = compareAsset({stream}, before, after, version) ?? {}
+    const hasContents = consumers.size > 0 || Boolean(keys?.size)
+    if (differences.length === 0 && !hasContents) {
+      reporter.warn(`${formatAssetTitle({stream})} has no leader, and is left as it is`)
+      return []
+    }
+
+    const problem = [
+      `it has no leader${hasContents ? ', so its consumers and keys were not compared' : ''}`,
+      adviseOnFewerReplicas(before, after.num_replicas),
+    ]
+    const update = {kind: 'stream', stream, action: 'update', before, after} as const
+    return [
+      {...update, ...NO_LOSS, differences, fixed: [], problem: problem.filter(Boolean).join('; ')},
+    ]
+  })
+}
