@@ -211,9 +211,10 @@ export default class Apply extends NatsCommand {
     }
     if (failed.length === 0) return
     const titles = shortList(failed.map(({change}) => formatAssetTitle(change))).join(', ')
-    this.reporter.warn(
-      `could not record which fields the files set for ${titles}, so a field that you remove may not be reset: ${failed[0]!.error}`,
-    )
+    const problem = failed.some(({change}) => changesRecord(change))
+      ? `could not record which fields the files set for ${titles}, so a field that you remove may not be reset`
+      : `opt_start_seq 1 stays in ${titles}, so a restart of the server can bring back deleted messages`
+    this.reporter.warn(`${problem}: ${failed[0]!.error}`)
   }
 
   private report({change, status, error, hint, deleted}: ApplyOutcome): void {

@@ -5,7 +5,6 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, sequenceFlag} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
-import {FROM_REPLICA} from '#core/jetstream/read/get.ts'
 import {hasWildcard} from '#core/message/subject.ts'
 import {patternArg} from '#topics/kv/arguments.ts'
 import {type EntryRecord, renderEntry, toRecord} from '#topics/kv/entry.ts'
@@ -55,7 +54,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
 
     decoder?.finish(toRecord(entry))
     if (doubt) {
-      throw new CliError(`${doubt}: ${FROM_REPLICA}`, {
+      throw new CliError(doubt, {
         exitCode: ExitCode.Partial,
         result: toRecord(entry),
       })

@@ -76,7 +76,7 @@ test('export warns of a file that apply would refuse', async () => {
   const metadata = {text: 'a,'.repeat(50_000)}
   for (let i = 0; i < 21; i++) await createStream(`S${i}`, {metadata})
   const cwd = temporaryFolder()
-  expect((await nats('export', {cwd})).stderr).toContain('values, so apply will refuse')
+  expect((await nats('export', {cwd})).stderr).toContain('brackets, so apply will refuse')
   expect((await nats('export --output all/', {cwd})).stderr).not.toContain('refuse')
   expect((await nats('diff all', {cwd})).code).toBe(0)
 })

@@ -8,11 +8,11 @@ import {startCluster} from '#support/servers/server.ts'
 import type {ServerVersion} from '#support/servers/versions.ts'
 
 /**
- * The streams ORDERS, KV_CONFIG and OBJ_FILES lose one of their two replicas in a crash. The
- * cluster keeps its quorum, and the stream HEALTHY is on the third server.
+ * The streams ORDERS, KV_CONFIG and OBJ_FILES lose one of their two replicas in a crash, and LOST
+ * its only one. The cluster keeps its quorum, and the stream HEALTHY is on the third server.
  */
 async function crash(version: ServerVersion) {
-  const tagsOf = (index: number) => [index < 2 ? 'pair' : 'third']
+  const tagsOf = (index: number) => [['pair', 'first'], ['pair'], ['third']][index]!
   const cluster = await startDivisibleCluster(3, {tagsOf, version})
   const victim = cluster[0]!
   const {nats, url} = cluster[1]!
@@ -24,6 +24,7 @@ async function crash(version: ServerVersion) {
   for (const [name, subject] of Object.entries(subjects)) {
     await client.createStream(name, {...onPair, subjects: [subject]})
   }
+  await client.createStream('LOST', {placement: {tags: ['first']}})
   await client.storeNumbers('orders', 5)
 
   await victim.kill()
@@ -41,7 +42,7 @@ async function crash(version: ServerVersion) {
 const QUICK = '--timeout 2s'
 
 test('a stream without a leader stops only what needs that leader', async () => {
-  const {nats, client} = await crash('newest')
+  const {nats, client, victim} = await crash('newest')
   const apply = (orders: string, age: string) =>
     nats(`apply -f - --yes ${QUICK}`, {
       stdin: `streams: [{name: ORDERS, ${orders}}, {name: HEALTHY, max_age: ${age}}]`,
@@ -58,6 +59,10 @@ test('a stream without a leader stops only what needs that leader', async () => 
     expect(stdout).toContain('it has no leader')
     expect(stdout.includes('nats stream edit ORDERS --replicas 1')).toBe(orders === 'replicas: 1')
   }
+  const stdin = 'streams: [{name: LOST}, {name: HEALTHY, max_age: 9h}]'
+  await nats.fails(`apply -f - --yes ${QUICK}`, 9, 'LOST: it does not answer', {stdin})
+  expect(await readAge()).toBe(9)
+
   const file = join(temporaryFolder(), 'orders.json')
   writeFileSync(file, '{"num_replicas": 1}')
   await nats.fails(`stream edit ORDERS --config ${file} -f ${QUICK}`, 6, '--replicas 1')
@@ -70,7 +75,10 @@ test('a stream without a leader stops only what needs that leader', async () => 
 
   const {config, state} = await nats.json(`stream info ORDERS ${QUICK}`)
   expect([config.num_replicas, config.max_msgs, state.messages]).toEqual([2, -1, 5])
-  expect((await nats(`stream edit ORDERS --replicas 1 --force ${QUICK}`)).code).not.toBe(8)
+
+  await nats(`stream edit ORDERS --replicas 1 --force ${QUICK}`)
+  await nats(`stream cluster peer-remove ORDERS ${victim.name} --force`)
+  expect((await client.api('STREAM.INFO.ORDERS')).state.messages).toBe(5)
 })
 
 test('before 2.15, fewer replicas without a leader need --allow-delete', async () => {

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {connectTo} from '#support/servers/client.ts'
-import {startLeafNode, startServer} from '#support/servers/server.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)
@@ -39,15 +39,24 @@ test('a mirror that has stalled ends only with a yes', async () => {
   expect(await read('FULL')).toEqual({isMirror: false, messages: 5})
 })
 
-test('a complete mirror whose origin is lost ends without a loss', async () => {
-  const {hub, leaf} = await startLeafNode({jetstream: true})
-  await leaf.nats.each(['stream add A --subjects a --defaults', 'pub a x --count 3 --jetstream'])
-  const mirror = JSON.stringify({name: 'A', external: {api: '$JS.leaf.API'}})
-  await hub.nats(`stream add COPY --mirror '${mirror}' --defaults`)
-  await expect.poll(() => hub.nats.json('stream info COPY')).toMatchObject({state: {messages: 3}})
-  await leaf.stop()
+test('a mirror that skips the messages of a new origin ends only with a yes', async () => {
+  await client.createStream('AGAIN')
+  await client.storeNumbers('again.a', 10)
+  await client.createStream('SKIPS', {subjects: [], mirror: {name: 'AGAIN'}})
+  await expect.poll(() => read('SKIPS')).toMatchObject({messages: 10})
+  await client.api('STREAM.DELETE.AGAIN')
+  await client.createStream('AGAIN')
+  await client.storeNumbers('again.a', 9)
 
-  const stdin = 'streams: [{name: COPY, mirror: null}]'
-  expect(await hub.nats('apply -f - --yes', {stdin})).toMatchObject({code: 0})
-  expect((await hub.nats.json('stream info COPY')).config.mirror).toBeUndefined()
+  const stdin = 'streams: [{name: SKIPS, mirror: null}]'
+  await nats.fails('apply -f - --yes', 2, 'lacks messages, at most 9', {stdin})
+})
+
+test('a mirror of a bucket becomes its source in two steps', async () => {
+  await nats.each(['kv add FIRST', 'kv put FIRST a 1', 'kv add SECOND --mirror FIRST'])
+  await expect.poll(() => read('KV_SECOND')).toMatchObject({messages: 1})
+  await nats.fails('kv edit SECOND --no-mirror --source FIRST -f', 8, 'end the mirror first')
+  await nats.each(['kv edit SECOND --no-mirror -f', 'kv edit SECOND --source FIRST -f'])
+  await nats('kv put FIRST b 2')
+  await expect.poll(async () => (await nats('kv ls SECOND')).stdout).toBe('a\nb\n')
 })

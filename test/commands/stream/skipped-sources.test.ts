@@ -76,7 +76,7 @@ test('a used stream asks for a start if the start 1 could copy messages twice', 
   ])
   for (const name of ['SWAP', 'QUEUE']) await expect.poll(() => count(name)).toBe(10)
   await nats.fails(`stream edit SWAP -f ${source({name: 'EU', filter_subject: 'EU'})}`, 8, 'start')
-  await nats.fails('stream edit QUEUE -f --source EU --source US', 8, 'and 11 only new ones')
+  await nats.fails('stream edit QUEUE -f --source EU --source US', 8, 'or to 11 for only new ones')
   await nats.fails(`stream edit WHOLE -f ${PAST}`, 8, 'ignores a start time')
   expect(await findSkipped('stream edit QUEUE --source EU --source EMPTY')).toBeUndefined()
   expect(await findSkipped('stream edit SWAP --source US')).toBeUndefined()
@@ -156,6 +156,17 @@ test('with NATS_COMPAT=go, an edit sends its sources as given', async () => {
   const {stderr} = await nats.fails(line, 0, 'may skip', {env: {NATS_COMPAT: 'go'}})
   expect(listUpdates(stderr)).toHaveLength(1)
   expect(stderr).not.toContain('"opt_start_seq"')
+})
+
+test('apply shows a start of the user, and says whether it has removed a leftover one', async () => {
+  const file = (sources: string) => ({stdin: `streams: [{name: SHOWN, sources: [${sources}]}]`})
+  await nats('apply -f - --yes', file('EU'))
+  const started = await nats('apply -f - --yes', file('EU, {name: US, opt_start_seq: 1}'))
+  expect(started.stdout).toContain('"opt_start_seq":1')
+
+  const creator = 'apply -f - --user creator --password p'
+  await nats.fails(creator, 0, 'opt_start_seq 1 stays in stream SHOWN', file('EU, US'))
+  await nats.fails('apply -f -', 0, 'removed opt_start_seq 1 from the source US', file('EU, US'))
 })
 
 test('a new stream with one source and no subjects needs no update', async () => {

@@ -8,7 +8,7 @@ import {LargeResponseError} from '#core/jetstream/api/response-size.ts'
 import {toStreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
-import {getFromReplica, isFromMirror} from '#core/jetstream/read/get.ts'
+import {FROM_REPLICA, getFromReplica, isFromMirror} from '#core/jetstream/read/get.ts'
 import {type Fetched, Getter} from '#core/jetstream/read/getter.ts'
 import {prepareGet} from '#core/jetstream/read/prepare-get.ts'
 import type {MessageQuery} from '#core/jetstream/read/stored-message.ts'
@@ -64,7 +64,12 @@ export async function readShownValue(
     const entry = requireValue(bucket, found, key, revision)
     // --minimal-requests asks for the nearest copy.
     const isCopy = isFromMirror(bucket.stream, await getting) && !api.hasMinimalRequests
-    return {entry, doubt: isCopy ? `only a mirror of bucket ${name} has answered` : undefined}
+    return {
+      entry,
+      doubt: isCopy
+        ? `only a mirror of bucket ${name} has answered, so the value may be outdated`
+        : undefined,
+    }
   } catch (error) {
     // A stream without a leader does not respond. If the cluster has no leader either, the error is
     // a temporary one. A response that is too large for a leaf node also ends in a timeout, but has
@@ -77,7 +82,7 @@ export async function readShownValue(
     )
     // A replica that is behind cannot show that a key is missing.
     if (found?.key !== key || found.operation !== 'PUT') throw error
-    return {entry: found, doubt: error.message}
+    return {entry: found, doubt: `${error.message}: ${FROM_REPLICA}`}
   }
 }
 

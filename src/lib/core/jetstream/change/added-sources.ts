@@ -83,7 +83,7 @@ export async function checkAddedSources(
     // An origin without messages has none to skip, or to copy again.
     const origin = await readOrigin(api, source)
     if (!origin || (origin !== 'unknown' && !origin.state.messages)) return
-    if (reason) throw askForStart(title, source, reason, origin)
+    if (reason) throw askForStart(title, source, reason, origin, before)
     left.push(source)
   })
 
@@ -98,11 +98,16 @@ function askForStart(
   source: StreamSource,
   reason: string,
   origin: StreamInfo | 'unknown',
+  before?: StreamConfig,
 ) {
+  // The flags of a bucket cannot give a start.
+  const endsMirrorOfBucket = before?.mirror && findBucketKind(before.name) === KV
   const next = origin === 'unknown' ? 'the next sequence' : plus(origin.state.last_seq, 1)
   return new CliError(`the source ${formatOrigin(source)} of ${title} needs a start: ${reason}`, {
     exitCode: ExitCode.Conflict,
-    hint: `give it an opt_start_seq: 1 copies all its messages, and ${next} only new ones. Remove that start when it has copied a message; ${SEE_COOKBOOK}`,
+    hint: endsMirrorOfBucket
+      ? 'end the mirror first. Then add the source, which copies all keys again'
+      : `set its opt_start_seq to 1 for all its messages, or to ${next} for only new ones. Remove that start when it has copied a message; ${SEE_COOKBOOK}`,
   })
 }
 

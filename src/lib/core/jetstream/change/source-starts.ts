@@ -58,8 +58,8 @@ export function sendWithSourceStarts<Sent extends {info: StreamInfo}>(
       if (added.length === 0 || !hasErrorCode(error, ErrorCode.StreamNameExist)) throw error
       return send(wanted)
     })
-    const patience = added.length > 0 ? MAX_WAIT_MS : undefined
-    const info = await removeStarts(api.unaborted, wanted, sent.info, announcement, patience)
+    const isLeftOver = added.length === 0
+    const info = await removeStarts(api.unaborted, wanted, sent.info, announcement, {isLeftOver})
     return {...sent, info}
   }
   return finishBeforeInterrupt(sendAndRemoveStarts())
@@ -68,7 +68,7 @@ export function sendWithSourceStarts<Sent extends {info: StreamInfo}>(
 /**
  * Removes the starts that `wanted` does not have from the sources that copy, and warns of the rest.
  *
- * @param patience how long to wait for a first contact, in milliseconds
+ * @param options.isLeftOver whether an earlier command has set all these starts
  * @returns `info`, unless a start was removed
  * @throws ApiError (3) if another client has deleted the stream
  */
@@ -77,11 +77,12 @@ export async function removeStarts(
   wanted: WantedStream,
   info: StreamInfo,
   announcement: Announcement,
-  patience = REPEAT_WAIT_MS,
+  {isLeftOver = true} = {},
 ): Promise<StreamInfo> {
   const sources = listUnwantedStarts(wanted.config, info.config)
   if (sources.length === 0) return info
 
+  const patience = isLeftOver ? REPEAT_WAIT_MS : MAX_WAIT_MS
   let result = info
   let {config} = info
   let reason = 'it does not copy yet'
@@ -94,6 +95,12 @@ export async function removeStarts(
       const update = toUpdatedConfig(setStart(config, removable, undefined))
       result = readStreamInfo(await sendStreamUpdate(api, update, announcement))
       config = result.config
+      if (isLeftOver) {
+        const names = formatOrigins(removable)
+        api.reporter.inform(
+          `${formatTitle(wanted)}: removed opt_start_seq 1 from the source ${names}`,
+        )
+      }
     }
   } catch (error) {
     if (isNotFound(error)) throw error

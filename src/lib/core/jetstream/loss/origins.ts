@@ -18,6 +18,7 @@ import {
   streamInfo,
 } from '../api/streams.ts'
 import {sameValue} from '../config/fields.ts'
+import {mirrorProblems} from '../health/mirror.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {estimateTemporaryConsumer} from './consumers.ts'
 import {type CopyOrigin, estimateCopies} from './copies.ts'
@@ -99,15 +100,18 @@ export async function estimateOriginLoss(
 
 /** What a mirror has not copied when it ends, it never gets. Its own lag can be old, or too low. */
 async function estimateEndOfMirror(api: JetStreamApi, copy: LeaderInfo): Promise<Loss> {
-  if (copy.mirror && isInContact(copy.mirror) && !copy.mirror.lag) return NO_LOSS
+  const what = `its link to ${formatOrigin(copy.config.mirror!)}, and so lacks messages`
   const origin = await readOrigin(api, copy)
+  // It skips the messages of an origin that was created again.
+  if (origin && mirrorProblems(copy, origin).length > 0) {
+    return lossOfAtMost(origin.state.messages, what)
+  }
+  if (copy.mirror && isInContact(copy.mirror) && !copy.mirror.lag) return NO_LOSS
+
   const behind = origin
     ? minInteger(minus(origin.state.last_seq, copy.state.last_seq), origin.state.messages)
     : 0
-  return lossOfAtMost(
-    maxInteger(copy.mirror?.lag ?? 0, behind),
-    `its link to ${formatOrigin(copy.config.mirror!)}, and so lacks messages`,
-  )
+  return lossOfAtMost(maxInteger(copy.mirror?.lag ?? 0, behind), what)
 }
 
 /** Whether both copy from the same stream, whatever their filters are. */

@@ -14,22 +14,25 @@ import {listSubjectsIfCheap} from '../read/subjects.ts'
 export const NO_INTEREST = 'messages without interest'
 export const GIVEN_UP = 'messages that consumers gave up on'
 
-/** A plan estimates the changes of all consumers from one `LeaderInfo`, so they share its lists. */
-const listsByInfo = new WeakMap<
-  LeaderInfo,
-  {subjects?: ReturnType<typeof listSubjectsIfCheap>; consumers?: Promise<Listing<ListedConsumer>>}
->()
+type Shared = {
+  subjects?: ReturnType<typeof listSubjectsIfCheap>
+  consumers?: Promise<Listing<ListedConsumer>>
+  unwanted?: Promise<Loss>
+}
+
+/** A plan estimates the changes of all consumers from one `LeaderInfo`, so they share this work. */
+const sharedByInfo = new WeakMap<LeaderInfo, Shared>()
 
 function listSubjectsOnce(api: JetStreamApi, info: LeaderInfo) {
-  const lists = listsByInfo.getOrInsert(info, {})
-  lists.subjects ??= listSubjectsIfCheap(api, info)
-  return lists.subjects
+  const shared = sharedByInfo.getOrInsert(info, {})
+  shared.subjects ??= listSubjectsIfCheap(api, info)
+  return shared.subjects
 }
 
 export function listConsumersOnce(api: JetStreamApi, info: LeaderInfo) {
-  const lists = listsByInfo.getOrInsert(info, {})
-  lists.consumers ??= listReachableConsumers(api, info.config.name)
-  return lists.consumers
+  const shared = sharedByInfo.getOrInsert(info, {})
+  shared.consumers ??= listReachableConsumers(api, info.config.name)
+  return shared.consumers
 }
 
 /** The number of messages on some subjects; all messages if there are too many subjects to count. */
@@ -47,7 +50,13 @@ export async function countSelected(
  * An interest stream can hold messages that no consumer selects, for example from the time when it
  * had another retention. It can then lose all messages when its consumers change.
  */
-export async function estimateUnwanted(api: JetStreamApi, stream: LeaderInfo): Promise<Loss> {
+export function estimateUnwanted(api: JetStreamApi, stream: LeaderInfo): Promise<Loss> {
+  const shared = sharedByInfo.getOrInsert(stream, {})
+  shared.unwanted ??= findUnwanted(api, stream)
+  return shared.unwanted
+}
+
+async function findUnwanted(api: JetStreamApi, stream: LeaderInfo): Promise<Loss> {
   const {config, state} = stream
   if (config.retention !== 'interest' || state.messages === 0) return NO_LOSS
 

@@ -36,10 +36,14 @@ export function compareAsset(
   // Older servers leave out the name of a consumer that was created with only `durable_name`.
   const compare = (one: Json, other: Json) =>
     listDifferences({...one, name: after.name}, other, getAssetFields(asset))
-  if (compare(before, after).length === 0) return undefined
+  const all = compare(before, after)
+  if (all.length === 0) return undefined
 
-  const differences = compare(withoutLeftoverStarts(before), withoutLeftoverStarts(after)).filter(
-    ({field}) => field !== `metadata.${APPLY_FIELDS_KEY}`,
+  // If the sources change anyway, their starts are shown.
+  const real = compare(withoutLeftoverStarts(before), withoutLeftoverStarts(after))
+  const differences = all.filter(
+    ({field}) =>
+      field !== `metadata.${APPLY_FIELDS_KEY}` && real.some((other) => other.field === field),
   )
   const fixed = differences
     .filter(

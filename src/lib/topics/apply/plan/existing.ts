@@ -2,12 +2,13 @@ import {forEachConcurrently} from '#core/base/concurrent.ts'
 import type {Json} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {ifFound, NoLeaderError} from '#core/jetstream/api/api-error.ts'
+import {ifFound, isUnreachable, NoLeaderError} from '#core/jetstream/api/api-error.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {
   type LeaderInfo,
   type StreamConfig,
   streamInfo,
+  streamNames,
   streamSettings,
 } from '#core/jetstream/api/streams.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
@@ -16,22 +17,32 @@ import type {Wanted} from '../read/read.ts'
 /** The streams and consumers of the files that exist on the server. */
 export type Existing = {
   streams: Map<string, LeaderInfo>
-  /** The settings of the streams without a leader. They are not in `streams`. */
-  leaderless: Map<string, StreamConfig>
+  /** The settings of the streams without a leader, if a replica runs. They are not in `streams`. */
+  leaderless: Map<string, StreamConfig | undefined>
   /** Returns undefined if the stream or consumer does not exist. */
   findConfig(asset: Asset): Json | undefined
 }
 
 export async function readExisting(api: JetStreamApi, wanted: Wanted): Promise<Existing> {
   const streams = new Map<string, LeaderInfo>()
-  const leaderless = new Map<string, StreamConfig>()
+  const leaderless = new Map<string, StreamConfig | undefined>()
+  // If JetStream lists a stream that does not answer, only the servers of that stream are down.
+  let names: Promise<string[]> | undefined
+  const isListed = async (name: string) => {
+    names ??= streamNames(api.asIfPermitted).catch(() => [])
+    return (await names).includes(name)
+  }
+
   await forEachConcurrently(wanted.keys(), CONCURRENCY.requests, async (name) => {
     try {
       const info = await ifFound(streamInfo(api, name))
       if (info) streams.set(name, info)
     } catch (error) {
-      if (!(error instanceof NoLeaderError)) throw error
-      leaderless.set(name, (await streamSettings(api, name)).config)
+      if (error instanceof NoLeaderError) {
+        leaderless.set(name, (await streamSettings(api, name)).config)
+      } else if (isUnreachable(error) && (await isListed(name))) {
+        leaderless.set(name, undefined)
+      } else throw error
     }
   })
 

@@ -14,7 +14,10 @@ export function findSizeProblem(text: string): string | undefined {
   if (Buffer.byteLength(text) > MAX_FILE_BYTES) return 'is larger than 16 MiB'
 
   const hasTooMany = !text.matchAll(VALUE_MARK).drop(MAX_VALUES).next().done
-  return hasTooMany ? `has more than ${formatNumber(MAX_VALUES)} values` : undefined
+  return hasTooMany
+    ? `has more than ${formatNumber(MAX_VALUES)} line breaks, commas and brackets`
+    : undefined
 }
 
-export const SPLIT_HINT = 'split it: the consumers of a stream can be in several files'
+export const SPLIT_HINT =
+  'split it: the consumers of a stream can be in several files, and the value of a key in one of its own'

@@ -494,7 +494,7 @@ streams:
     'refuses a million values with %j at once',
     async (value) => {
       const {error} = await read(`x-list: [${value.repeat(1_000_001)}]`)
-      expect(error).toContain('has more than 1,000,000 values; split it')
+      expect(error).toContain('has more than 1,000,000 line breaks, commas and brackets; split it')
     },
   )
 
