@@ -92,6 +92,6 @@ test('with a shared system account, it names domains, and counts the servers beh
       /^CRITICAL leaf node oslo is not connected to the hub\n.*\n {2}2 unknown servers did not answer\n/,
     )
   expect((await oslo.system('server doctor --skip leafnodes --timeout 2s')).stdout).toContain(
-    'CRITICAL 2 unknown servers are down or unreachable\n',
+    'CRITICAL 2 unknown servers do not answer\n',
   )
 })

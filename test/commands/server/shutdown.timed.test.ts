@@ -9,5 +9,5 @@ test('the shutdown event of a server is enough to report it as down', async () =
   const readPrompt = async () => (await nats('server cluster peer-remove N3')).stderr
   await expect.poll(readPrompt).toContain('N3: it is down')
   const {stdout} = await nats('server doctor --timeout 2s')
-  expect(stdout).toMatch(/^CRITICAL N3 is down\n/)
+  expect(stdout).toMatch(/^CRITICAL N3 does not answer\n/)
 })

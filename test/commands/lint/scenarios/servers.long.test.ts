@@ -62,7 +62,7 @@ async function verifyWithBothContexts(setup: Setup): Promise<void> {
   const line = 'server doctor --context dev --timeout 2s'
   const {stdout} = await nats.inTerminal(line, {...small, ...options}).done
   const lines = stripVTControlCharacters(stdout).trimEnd().split(/\r?\n/)
-  expect(lines[0]).toBe('CRITICAL N3 is down')
+  expect(lines[0]).toBe('CRITICAL N3 does not answer')
   expect(lines.filter((text, row) => text.length > 80 || row >= 23)).toEqual([])
 
   const given = await nats('server doctor --context dev --user app --password p', options)
@@ -96,7 +96,7 @@ testScenarios([
     },
     reports: {
       ...SHARED_REPORTS,
-      doctor: [/^CRITICAL N3 is down\n {2}N3: /, AT_RISK, UNSEEN],
+      doctor: [/^CRITICAL N3 does not answer\n {2}N3: /, AT_RISK, UNSEEN],
       lint: [/BILLS: is offline while N3 is down\n {2}→ start the servers/, REPLICA],
     },
     async verify(setup) {
@@ -126,8 +126,8 @@ testScenarios([
     },
     reports: {
       doctor: [
-        /^CRITICAL N3 is down\n(?: {2}(?!.*(MAIL|paused)).*\n)+\n/,
-        /\nFix first: N3 is down: start it.*\n2 critical, 1 warning in 2 servers.*\n$/,
+        /^CRITICAL N3 does not answer\n(?: {2}(?!.*(MAIL|paused)).*\n)+\n/,
+        /\nFix first: N3 does not answer: start it.*\n2 critical, 1 warning in 2 servers.*\n$/,
       ],
       lint: [/MAIL: has 100% of/],
       unhealthy: [/is paused/],

@@ -12,6 +12,7 @@ const stream = (name: string, answered: number) => ({
 })
 
 const system = {
+  routes: new Map(),
   meta: new Map([
     ['hub', group(2)],
     ['leaf', group(3)],

@@ -40,6 +40,8 @@ export type RaftGroup = {
   leader?: string
   /** From the report of the leader or, without one, from the report that was added last. */
   peers: Peer[]
+  /** Servers that report on the group, but are not among its members. Only known without a leader. */
+  outsiders?: string[]
   /** Whether some members may be running, but were not asked. */
   isPartlySeen?: boolean
 }
@@ -216,8 +218,13 @@ function buildMetaGroups(servers: ServerFacts[]): System['meta'] {
   for (const {name, jetstream} of servers) {
     if (!jetstream?.meta) continue
     const group = meta.get(jetstream.domain) ?? emptyGroup()
-    addMember(group, name, jetstream.meta)
     meta.set(jetstream.domain, group)
+    addMember(group, name, jetstream.meta)
+
+    const {leader, replicas, cluster_size: size} = jetstream.meta
+    if (!leader && replicas.length >= size && !replicas.some((peer) => peer.name === name)) {
+      group.outsiders = [...(group.outsiders ?? []), name]
+    }
   }
   return meta
 }
