@@ -135,6 +135,10 @@ function toSetup({
     twins,
     starts,
     orphans,
+    pushConsumers: Map.groupBy(
+      all.filter(({config}) => 'deliver_subject' in config),
+      ({config}) => String((config as {deliver_subject?: string}).deliver_subject),
+    ),
     origin:
       origin &&
       ({...STREAM_INFO, ...origin, state: {...STREAM_INFO.state, ...origin.state}} as StreamInfo),
@@ -338,7 +342,6 @@ const FOUND: [StreamCheckName, Change, evidence: string, ...fix: string[]][] = [
     'has 3 replicas, and its server is not in a cluster',
     'stream edit S --replicas 1',
   ],
-  ['even-replicas', {config: {num_replicas: 4}}, 'has 4 replicas', 'stream edit S --replicas 3'],
   [
     'max-deliver',
     {
@@ -432,6 +435,14 @@ const FOUND: [StreamCheckName, Change, evidence: string, ...fix: string[]][] = [
     'has 3 orphaned chunks (2.0 KiB)',
   ],
 ]
+
+test('shared-target finds both consumers', () => {
+  const config = {deliver_subject: 'to'}
+  expect(problems('shared-target', {consumers: [{config}, {name: 'D', config}]})).toEqual([
+    {consumer: 'C', evidence: 'delivers to to, like S > D'},
+    {consumer: 'D', evidence: 'delivers to to, like S > C'},
+  ])
+})
 
 test.each(FOUND)('%s finds case %#', (rule, change, evidence, ...fix) => {
   const [flaw, ...more] = problems(rule, change)
@@ -600,6 +611,7 @@ const HEALTHY: [StreamCheckName, Change][] = [
   ['replicas', {config: {num_replicas: 1}, cluster: {leader: 'N1'}}],
   ['replicas', {config: {num_replicas: 1, storage: 'memory'}}],
   ['single-server', {cluster: {name: 'N1', leader: 'N1', replicas: [{name: 'N2'}]}}],
+  ['shared-target', {consumers: [{config: {deliver_subject: 'to'}}]}],
   ['even-replicas', {config: {num_replicas: 5}}],
   ['source-start', {starts: [{source: {name: 'O', opt_start_seq: 21}, last: 20}]}],
   [
@@ -748,6 +760,7 @@ test('supports numbers above 2^53, and empty answers', () => {
       starts: [],
       orphans: [],
       health: [],
+      pushConsumers: new Map(),
       domain: '',
     }
 

@@ -134,7 +134,7 @@ function findUnrequested(info: ConsumerInfo, silence: number): HealthProblem[] {
   }
 
   const evidence = `has ${counted(pending, 'message')} waiting, no active client`
-  return [warning('no-client', evidence + describePullLimits(config))]
+  return [warning('no-client', evidence + describeGroup(config) + describePullLimits(config))]
 }
 
 /** Finds unacknowledged messages of a pull consumer whose clients have not come back for them. */
@@ -154,6 +154,15 @@ function findAbandoned(info: ConsumerInfo): HealthProblem[] {
       `${evidence}; this is harmless if a client has delayed a nak, or works on a long job`,
     ),
   ]
+}
+
+/** A push consumer delivers only if a subscriber has the same queue group, or none like it. */
+function describeGroup(config: ConsumerInfo['config']): string {
+  if (!isPush(config)) return ''
+  const {deliver_group: group} = config
+  return group
+    ? ` in the queue group ${group}`
+    : '; it has no deliver group, so subscribers in a queue group do not count'
 }
 
 /** The server refuses a request above these at once, so that it never counts as waiting. */

@@ -35,6 +35,7 @@ const ORDER: StreamCheckName[] = [
   'lagging-replicas',
   'missing-replicas',
   'stuck-moves',
+  'shared-target',
   'no-client',
   'behind',
   'stuck-messages',

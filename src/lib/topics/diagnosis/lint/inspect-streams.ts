@@ -9,6 +9,7 @@ import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,
+  isPush,
   listReachableConsumers,
 } from '#core/jetstream/api/consumers.ts'
 import {formatOrigin, getOwnDomain} from '#core/jetstream/api/domains.ts'
@@ -139,11 +140,23 @@ export async function inspectStreams(
         forwardTo(({text}) => coverage.failures.push(text)),
       )
     : samples
+  const pushConsumers = Map.groupBy(
+    samples.flatMap(({consumers}) => consumers).filter(({config}) => isPush(config)),
+    ({config}) => config.deliver_subject!,
+  )
   for (const [i, {sample, ...facts}] of found.entries()) {
-    const more = {...facts, observation: observations[i]}
+    const serverCount = countServers(api, sample.info)
+    const more = {...facts, pushConsumers, serverCount, observation: observations[i]}
     onStream(createStreamFacts(sample.info, sample.consumers, more), sample.info)
   }
   return coverage
+}
+
+/** Each server advertises one address or more to the clients of its cluster, unless it hides them. */
+function countServers({connection: {info}}: JetStreamApi, {cluster}: StreamInfo): number {
+  const count = info?.connect_urls?.length ?? 0
+  const hasAllReplicas = count > Math.max(1, cluster?.replicas?.length ?? 0)
+  return info?.cluster === cluster?.name && hasAllReplicas ? count : Infinity
 }
 
 /**

@@ -134,6 +134,10 @@ export type StreamFacts = {
   starts: {source: StreamSource; last: Integer}[]
   /** Chunks of interrupted uploads in an object store. */
   orphans: Orphan[]
+  /** The push consumers of all inspected streams, by their delivery subject. */
+  pushConsumers: Map<string, ConsumerInfo[]>
+  /** The number of running servers in its cluster is at most this. */
+  serverCount: number
 }
 
 const toThresholdProblems = ({statuses}: CheckVerdict): CausedProblem[] =>
@@ -144,7 +148,10 @@ const toThresholdProblems = ({statuses}: CheckVerdict): CausedProblem[] =>
   )
 
 /** Facts that the server does not report with the stream. */
-export type ExtraFacts = Pick<StreamFacts, 'twins' | 'starts' | 'orphans'> & {
+export type ExtraFacts = Pick<
+  StreamFacts,
+  'twins' | 'starts' | 'orphans' | 'pushConsumers' | 'serverCount'
+> & {
   observation: StreamObservation
   /** The stream that a mirror copies. */
   origin: StreamInfo
@@ -183,6 +190,8 @@ export function createStreamFacts(
     twins: [],
     starts: [],
     orphans: [],
+    pushConsumers: new Map(),
+    serverCount: Infinity,
     ...facts,
   }
 }

@@ -1,5 +1,5 @@
 import {counted, duration, formatNumber, isTime} from '#core/output/human.ts'
-import type {ConsumerInfo} from '../../api/consumers.ts'
+import {type ConsumerInfo, isAtMaxAckPending} from '../../api/consumers.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem, isLeftToExpire, warning} from '../health.ts'
 import {isNearLimit} from '../stream.ts'
@@ -57,8 +57,13 @@ export function findBehind(observation: StreamObservation): HealthProblem[] {
   })
 }
 
-const isSlowOnPurpose = ({paused, config}: ConsumerInfo) =>
-  paused || config.replay_policy === 'original'
+/** The requests of an overflow consumer wait until its backlog reaches their threshold. */
+const isSlowOnPurpose = (consumer: ConsumerInfo) => {
+  const {paused, config, num_waiting: waiting = 0} = consumer
+  const awaitsOverflow =
+    config.priority_policy === 'overflow' && waiting > 0 && !isAtMaxAckPending(consumer)
+  return paused || config.replay_policy === 'original' || awaitsOverflow
+}
 
 /** Whether messages wait too long for their delivery, or will at the present rate. */
 function waitsTooLong(consumer: ConsumerInfo, {messages, age, rates}: Backlog): boolean {

@@ -125,3 +125,9 @@ export const showWaiting = forConsumer(({stream: {config}, consumer}) =>
 /** Takes the place of a command that would delete or skip messages if the diagnosis is wrong. */
 export const adviseWithGuide = (text: string, guide = 'troubleshooting'): Advice =>
   advise(`${text}; see \`nats help ${guide}\``)
+
+/** With a max ack pending of 1, a second client gets nothing while the first one works. */
+export const describeMoreWork = (consumers: Consumer[]): string =>
+  consumers.length > 0 && consumers.every(({config}) => config.max_ack_pending === 1)
+    ? 'keep one client running, and make it faster (--max-pending is 1)'
+    : 'start or add clients'

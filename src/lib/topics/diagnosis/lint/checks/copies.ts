@@ -60,7 +60,7 @@ export const COPY_CHECKS = {
     isAboutState: true,
     find: inState('mirrors'),
     generalAdvice: advise(
-      'check the name, domain and API prefix of the origin, and the leaf node or import that leads to it',
+      'check the name, domain and API prefix of the origin, and the leaf node or import that leads to it. Flow control from another account needs an export and an import of the service $JS.FC.>',
     ),
   },
 

@@ -18,6 +18,7 @@ import {
   nanoDuration,
   serverClock,
 } from '#core/output/human.ts'
+import {formatNames} from '../../thresholds/status.ts'
 import type {Consumer, StreamFacts} from '../setup.ts'
 import {
   adviseWithGuide,
@@ -100,7 +101,7 @@ export const DELIVERY_CHECKS = {
     isAboutState: true,
     find: inState('no-client'),
     generalAdvice: advise(
-      'start the clients, and check in their logs which consumer they use, and whether it refuses their requests',
+      'start the clients, and check in their logs which consumer and queue group they use, and whether it refuses their requests',
     ),
     explainedBy: 'unused',
   },
@@ -214,6 +215,26 @@ export const DELIVERY_CHECKS = {
     advice: () => [
       adviseWithGuide(
         'replace it with a pull consumer at the same position; its clients stop until they use that one',
+      ),
+    ],
+  },
+
+  'shared-target': {
+    severity: 'warning',
+    title: 'Push consumers that share a delivery subject',
+    why: 'Each client gets the messages of both.',
+    find: ({stream, consumers, pushConsumers}) =>
+      consumers.flatMap(({name, config: {deliver_subject: subject, deliver_group: group}}) => {
+        const others = (pushConsumers.get(subject) ?? [])
+          .filter((other) => other.stream_name !== stream.config.name || other.name !== name)
+          .filter(({config: {deliver_group: other}}) => !group || !other || other === group)
+          .map((other) => `${other.stream_name} > ${other.name}`)
+        const evidence = `delivers to ${subject}, like ${formatNames(others.sort())}`
+        return others.length > 0 ? [{consumer: name, evidence}] : []
+      }),
+    advice: () => [
+      advise(
+        'give each its own subject with `nats consumer edit --target`, while its clients are stopped',
       ),
     ],
   },

@@ -9,6 +9,7 @@ import {
   type AdviceList,
   type ConsumerSituation,
   consumerCommand,
+  describeMoreWork,
   forConsumer,
   inState,
   type LintCheck,
@@ -112,7 +113,9 @@ function adviseOnClients(situation: ConsumerSituation): AdviceList {
     isIdle && maxOfList([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
     isBlocked
       ? adviseOnMaxAckPending(situation)
-      : advise('start more clients, or make them faster'),
+      : advise(
+          limit === 1 ? describeMoreWork([consumer]) : 'start more clients, or make them faster',
+        ),
   ]
 }
 
@@ -134,14 +137,16 @@ export const POSITION_CHECKS = {
     why: 'A limit or a TTL deleted them unread. This disappears once the consumer receives a message.',
     isAboutState: true,
     find: inState('skipped'),
-    advice: forConsumer(({stream}) => {
+    advice: forConsumer(({stream, consumer}) => {
       const kind = findBucketKind(stream.config.name)
       if (kind) {
         const content = kind === KV ? 'values' : 'objects'
         return [advise(`restart its client, so that it reads the current ${content}`)]
       }
       return [
-        advise('start or add clients; publish the missed messages again if they are needed'),
+        advise(
+          `${describeMoreWork([consumer])}; publish the missed messages again if they are needed`,
+        ),
         ...keepLonger(stream),
       ]
     }),

@@ -1,10 +1,17 @@
 import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
-import type {LintedStream} from '../setup.ts'
+import type {LintedStream, StreamFacts} from '../setup.ts'
 import {inState, inStream, type LintCheck} from './check.ts'
 
 /** Whether the server is in no cluster. A single leaf node uses its own name as the cluster's. */
 export const isSingle = ({name, leader, replicas}: LintedStream['cluster']): boolean =>
   replicas.length === 0 && (!name || name === leader)
+
+/** The flags for three replicas, if the cluster can place them. */
+const toThreeReplicas = ({serverCount}: StreamFacts) => (serverCount < 3 ? [] : ['--replicas', '3'])
+
+const adviseOnThirdServer = ({serverCount}: StreamFacts) => [
+  serverCount < 3 && advise('the cluster has two running servers: add a third one first'),
+]
 
 export const REPLICATION_CHECKS = {
   leader: {
@@ -80,26 +87,27 @@ export const REPLICATION_CHECKS = {
     },
   },
 
-  /** The suggestion of three replicas assumes that the cluster has at least three servers. */
   replicas: {
     severity: 'warning',
     title: 'Streams with a single replica in a cluster',
     why: 'They are unavailable while the server is down, and its disk has the only copy.',
-    find: inStream(({config, cluster}) => {
+    find: inStream(({config, cluster}, facts) => {
       if (isSingle(cluster) || config.storage !== 'file' || config.num_replicas !== 1) return
-      return [`is only on ${cluster.leader || 'one server'}`, '--replicas', '3']
+      return [`is only on ${cluster.leader || 'one server'}`, ...toThreeReplicas(facts)]
     }),
+    advice: adviseOnThirdServer,
   },
 
   'even-replicas': {
     severity: 'warning',
     title: 'Streams with an even number of replicas',
     why: 'They tolerate no more failures than with one replica less, and cost more.',
-    find: inStream(({config: {num_replicas: count}, cluster}) =>
+    find: inStream(({config: {num_replicas: count}, cluster}, facts) =>
       count > 0 && count % 2 === 0 && !isSingle(cluster)
-        ? [`has ${count} replicas`, '--replicas', '3']
+        ? [`has ${count} replicas`, ...toThreeReplicas(facts)]
         : undefined,
     ),
+    advice: adviseOnThirdServer,
     isAlwaysWrong: true,
   },
 } satisfies Record<string, LintCheck>

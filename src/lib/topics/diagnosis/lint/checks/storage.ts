@@ -19,6 +19,7 @@ import type {LintedStream} from '../setup.ts'
 import {
   type AdviceList,
   adviseWithGuide,
+  describeMoreWork,
   inState,
   inStream,
   type LintCheck,
@@ -62,7 +63,7 @@ export function keepLonger(stream: LintedStream): AdviceList {
     : []
 }
 
-function adviseOnMakingRoom({config}: LintedStream): AdviceList {
+function adviseOnMakingRoom({stream: {config}, consumers}: Situation): AdviceList {
   if (config.sealed) return [advise('it is sealed: store new messages in another stream')]
   // Deleting a key or an object stores a marker, for which a full bucket has no room.
   const kind = findBucketKind(config.name)
@@ -75,7 +76,7 @@ function adviseOnMakingRoom({config}: LintedStream): AdviceList {
     return [advise('replay or drop what `nats dead-letters ls` lists')]
   }
   if (config.retention !== 'limits') {
-    return [advise('start or add clients: acknowledged messages are removed')]
+    return [advise(`${describeMoreWork(consumers)}: acknowledged messages are removed`)]
   }
 
   return [
@@ -109,7 +110,7 @@ export const STORAGE_CHECKS = {
       return [
         raise !== undefined &&
           advise('With the higher limit, the stream needs more storage.', raise),
-        ...adviseOnMakingRoom(stream),
+        ...adviseOnMakingRoom(situation),
       ]
     },
   },
