@@ -93,8 +93,7 @@ export default class ConsumerEdit extends NatsCommand {
     })
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
-    this.log(renderConsumerInfo(info))
-    this.changes.logOutcomeLast(`${title} was updated`)
+    this.changes.logEdited(`${title} was updated`, () => renderConsumerInfo(info))
     return info
   }
 }

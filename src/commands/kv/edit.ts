@@ -67,10 +67,10 @@ export default class KvEdit extends BucketEditCommand {
       )
     }
 
-    this.log(renderKvInfo(info))
     const isUpdated = announcement !== undefined || shouldRename
-    this.changes.logOutcomeLast(
+    this.changes.logEdited(
       `Bucket ${args.bucket} ${isUpdated ? 'was updated' : 'was not changed'}`,
+      () => renderKvInfo(info),
     )
     return {bucket: args.bucket, ...info}
   }

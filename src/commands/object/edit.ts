@@ -33,10 +33,10 @@ export default class ObjectEdit extends BucketEditCommand {
     // A dry run ends here: `editBucket` throws an `Exit` with the preview.
     const {info, announcement} = await this.editBucket(api, before, {config, bucket: OBJECT}, flags)
 
-    this.log(renderObjectStoreInfo(info))
     const isUpdated = announcement !== undefined
-    this.changes.logOutcomeLast(
+    this.changes.logEdited(
       `Bucket ${args.bucket} ${isUpdated ? 'was updated' : 'was not changed'}`,
+      () => renderObjectStoreInfo(info),
     )
     return {bucket: args.bucket, ...info}
   }

@@ -23,6 +23,7 @@ import {listUnsetInFile} from '#core/jetstream/change/wanted.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {join} from '#core/output/sanitize.ts'
 import {readEditFile} from '#topics/apply/read/edit-file.ts'
 import {streamAdvice} from '#topics/diagnosis/lint/catalog.ts'
 import {
@@ -110,9 +111,8 @@ export default class StreamEdit extends NatsCommand {
     })
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
-    // A terminal gets this line last. A script gets it first.
-    this.changes.logOutcomeLast(`${title} was updated`, (line) => this.log(`${line}\n`))
-    this.log(renderStreamInfo(info))
+    const outcome = `${title} was updated`
+    this.changes.logEdited(outcome, () => join([outcome, renderStreamInfo(info)], '\n\n'))
     for (const advice of streamAdvice(info, present)) this.reporter.warnUnlessJson(advice)
     return info
   }

@@ -157,6 +157,14 @@ export class Changes {
     return isWatched
   }
 
+  /**
+   * Prints the result of an edit, whose differences were shown. A terminal gets only the outcome,
+   * because they would scroll away with the page of `info`.
+   */
+  logEdited(outcome: string, info: () => Text): void {
+    if (!this.logOutcomeLast(outcome)) this.output.log(info())
+  }
+
   /** Whether stdout and stderr are a terminal, without --json and without NATS_COMPAT=go. */
   isReadInTerminal(): boolean {
     return this.isStdoutSeen() && isErrorTerminal() && !followsGoClient()

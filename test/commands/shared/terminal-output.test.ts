@@ -10,6 +10,7 @@ await nats.each([
   'consumer add ORDERS WORKER --pull --defaults',
   'kv add CONFIG',
   'kv put CONFIG theme dark',
+  'object add FILES',
 ])
 
 const GO = {env: {NATS_COMPAT: 'go'}}
@@ -76,6 +77,23 @@ describe('the outcome of a change', () => {
       expect(toLines(shown).at(-1), line).toContain(outcome)
       expect(shown.stdout.split(outcome), line).toHaveLength(2)
     }
+  })
+
+  test.each([
+    ['stream edit ORDERS -f', 'Stream ORDERS'],
+    ['consumer edit ORDERS WORKER -f', 'Consumer ORDERS > WORKER'],
+    ['kv edit CONFIG', 'Bucket CONFIG'],
+    ['object edit FILES', 'Bucket FILES'],
+  ])('of %s follows only the differences in a terminal', async (line, title) => {
+    const shown = await nats.shownInTerminal(`${line} --description one`, {env: {NO_COLOR: '1'}})
+    expect(toLines(shown)).toEqual([
+      'Differences (-old +new):',
+      '+ description: "one"',
+      `${title} was updated`,
+    ])
+    expect((await nats(`${line} --description two`)).stdout).toContain('Description: two')
+    const likeGo = await nats.shownInTerminal(`${line} --description three`, GO)
+    expect(likeGo.stdout).toMatch(/Description.*three/)
   })
 
   test('stays where scripts find it', async () => {

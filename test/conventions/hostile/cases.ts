@@ -286,11 +286,11 @@ export const COMMANDS: Record<string, [args: string[], more?: Case][]> = {
     [['X', ...FAULT]],
   ],
   'kv:del': [[['EVIL', KEY], {keys: [[/Delete key/, 'n\r']]}], [[SLY, KEY]]],
-  'kv:edit': [[['EVIL', ...LIAR]], [['EVIL', ...FAULT]]],
+  'kv:edit': [[['EVIL', '--description', `${EVIL} 2`, ...LIAR]], [['EVIL', ...FAULT]]],
   'kv:info': [[['EVIL']], [['EVIL', ...LIAR]], [['EVIL', '-j']]],
   'object:add': [[['X', '--description', EVIL]], [[SLY]], [['X', ...FAULT]]],
   'object:del': [[['EVIL', EVIL], {keys: [[/Delete/, 'n\r']]}], [['EVIL', SLY]]],
-  'object:edit': [[['EVIL', ...LIAR]], [['EVIL', ...FAULT]]],
+  'object:edit': [[['EVIL', '--description', `${EVIL} 2`, ...LIAR]], [['EVIL', ...FAULT]]],
   'object:info': [
     [['EVIL']],
     [['EVIL', EVIL]],
