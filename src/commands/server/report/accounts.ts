@@ -79,7 +79,7 @@ export default class ServerReportAccounts extends ReportCommand {
       throw new UsageError('--all and --sort conns do not apply to a single account')
     }
 
-    return this.report(flags, limit, connectionReport({...flags, sort, account}))
+    return this.report({...flags, account}, limit, connectionReport({...flags, sort, account}))
   }
 }
 

@@ -1,5 +1,6 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {NotFoundError, UsageError} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import type {ServerInfo, ServerResponse} from './answer.ts'
 import {fitToModel} from './conform.ts'
@@ -16,17 +17,12 @@ export const namesAccount = ({options = {}}: ServerQuestion): boolean =>
 
 const ACCOUNTZ_MODEL = {system_account: '', accounts: ['']}
 
-/**
- * Resolves the name of an account to the id that servers use. In operator mode this is a public
- * key, and the name is its `name_tag`.
- *
- * @throws NotFoundError, or UsageError if several accounts have the name
- */
-export async function resolveAccountId(servers: Servers, name: string): Promise<string> {
-  if (ACCOUNT_KEY.test(name)) return name
-
+/** The accounts that servers have loaded. Without an operator, these are all. */
+async function listAccounts(servers: Servers) {
   // An archive may have no accounts.
-  const {answers} = await collectAnswers(servers, {kind: 'ACCOUNTZ'}).catch(noAnswersIfNotFound)
+  const {answers, faults} = await collectAnswers(servers, {kind: 'ACCOUNTZ'}).catch(
+    noAnswersIfNotFound,
+  )
   /** For each account, one server that has it loaded and can be asked for its name. */
   const serverByAccount = new Map<string, ServerInfo>()
   let isOperatorMode = false
@@ -36,7 +32,41 @@ export async function resolveAccountId(servers: Servers, name: string): Promise<
     isOperatorMode ||= ACCOUNT_KEY.test(system_account)
     for (const account of accounts) serverByAccount.set(account, server)
   }
+  return {serverByAccount, isOperatorMode, isComplete: answers.length > 0 && faults.length === 0}
+}
 
+const accountLists = new WeakMap<Servers, ReturnType<typeof listAccounts>>()
+const listAccountsOnce = (servers: Servers) =>
+  accountLists.getOrInsertComputed(servers, listAccounts)
+
+/**
+ * For reports, because servers answer for an unknown account as for one that is not in use.
+ *
+ * @returns warnings: with an operator, servers load only the accounts that are in use
+ * @throws NotFoundError if no server has the account
+ */
+export async function checkAccountExists(servers: Servers, name: string): Promise<string[]> {
+  const {serverByAccount, isOperatorMode, isComplete} = await listAccountsOnce(servers)
+  if (!isComplete || serverByAccount.has(name)) return []
+  if (!isOperatorMode) {
+    const hint = didYouMean(name, [...serverByAccount.keys()])
+    throw new NotFoundError(`account ${name} does not exist`, hint)
+  }
+  // `resolveAccountId` has found the account of a name.
+  if (!ACCOUNT_KEY.test(name)) return []
+  return [`no server has loaded account ${name}: it is not in use, or does not exist`]
+}
+
+/**
+ * Resolves the name of an account to the id that servers use. In operator mode this is a public
+ * key, and the name is its `name_tag`.
+ *
+ * @throws NotFoundError, or UsageError if several accounts have the name
+ */
+export async function resolveAccountId(servers: Servers, name: string): Promise<string> {
+  if (ACCOUNT_KEY.test(name)) return name
+
+  const {serverByAccount, isOperatorMode} = await listAccountsOnce(servers)
   if (!isOperatorMode || serverByAccount.has(name)) return name
 
   const found = new Set<string>()
@@ -68,8 +98,8 @@ export async function resolveAccountId(servers: Servers, name: string): Promise<
   return id
 }
 
-function noAnswersIfNotFound(error: unknown): {answers: ServerResponse[]} {
-  if (error instanceof NotFoundError) return {answers: []}
+function noAnswersIfNotFound(error: unknown): {answers: ServerResponse[]; faults: []} {
+  if (error instanceof NotFoundError) return {answers: [], faults: []}
   throw error
 }
 

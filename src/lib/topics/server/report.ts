@@ -12,6 +12,7 @@ import {pad, textWidth} from '#core/output/layout/width.ts'
 import {watchReport} from '#core/output/live/watch.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import type {Text} from '#core/output/sanitize.ts'
+import {checkAccountExists} from '#core/system-api/account-id.ts'
 import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {csvAndWatch, selected, selection, sourceFlags} from '#core/system-api/flags.ts'
@@ -81,11 +82,12 @@ export abstract class ReportCommand extends NatsCommand {
    * @throws CliError if some servers (9) or all of them are missing
    */
   protected async report<T>(
-    flags: ReportFlags,
+    flags: ReportFlags & {account?: string},
     limit: number | undefined,
     create: (ask: AskForReport, unchecked: ReadonlySet<string>) => Promise<ServerReport<T>>,
   ) {
     const servers = await this.servers(flags, this.askedAs)
+
     // `notes` is for --watch, which shows missing servers with the warnings instead of failing.
     const createOnce = async () => {
       const faults: AnswerFault[] = []
@@ -101,8 +103,9 @@ export abstract class ReportCommand extends NatsCommand {
       }
 
       const report = await create(ask, unchecked)
+      const aboutAccount = flags.account ? await checkAccountExists(servers, flags.account) : []
       const warnings = [
-        ...(report.warnings ?? []).map(toWarning),
+        ...[...aboutAccount, ...(report.warnings ?? [])].map(toWarning),
         ...describeUnchecked([...unchecked]).map((text) => ({text})),
       ]
       const faultNotes =
