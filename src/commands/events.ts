@@ -1,14 +1,8 @@
 import {UsageError} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
-import {
-  durationFlag,
-  Flags,
-  textFlag,
-  textOrNoneFlag,
-  withDefaultsInHelp,
-  withGroups,
-} from '#core/flags/flags.ts'
+import {ageFlag} from '#core/flags/age.ts'
+import {Flags, textFlag, textOrNoneFlag, withDefaultsInHelp, withGroups} from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {checkSubject} from '#core/message/subject.ts'
@@ -69,7 +63,7 @@ export default class Events extends NatsCommand<Json> {
           summary: 'Events on this subject, for example service latencies (repeatable)',
         }),
         stream: textOrNoneFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
-        since: durationFlag({summary: 'With --stream: start with the events from this long ago'}),
+        since: ageFlag({summary: 'With --stream: start with the events from this long ago'}),
         'terminate-at-end': Flags.boolean({
           char: 'T',
           summary: 'With --stream: stop after the last stored event',

@@ -1,15 +1,8 @@
 import {plus} from '#core/base/integers.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
-import {
-  Args,
-  countArg,
-  durationFlag,
-  examples,
-  Flags,
-  sequenceFlag,
-  textOrNoneFlag,
-} from '#core/flags/flags.ts'
+import {ageFlag} from '#core/flags/age.ts'
+import {Args, countArg, examples, Flags, sequenceFlag, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {allStreamsFlag, pickStream} from '#core/jetstream/api/pick.ts'
 import {checkSequence} from '#core/jetstream/read/check-sequence.ts'
@@ -50,7 +43,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
   static override flags = {
     all: allStreamsFlag,
     id: sequenceFlag({summary: 'Start at this sequence'}),
-    since: durationFlag({summary: 'Start with messages stored this long ago'}),
+    since: ageFlag({summary: 'Start with messages stored this long ago'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
     translate: textOrNoneFlag('COMMAND', 'Command that converts each body, run without a shell'),
     subject: textOrNoneFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),

@@ -57,6 +57,22 @@ test('stream edit without flags opens the editor at a terminal, and vi if none i
   expect((await nats('stream edit OTHER')).stdout).toBe('No difference in configuration\n')
 })
 
+test('a prompt takes a number as the tables print it', async () => {
+  const given =
+    '--subjects thousand --storage file --replicas 1 --retention limits --discard old --max-age 1h --max-msgs-per-subject=-1 --max-bytes=-1 --max-msg-size=-1 --dupe-window 1m --no-allow-rollup --no-deny-delete --no-deny-purge'
+  const running = terminal(`stream add THOUSAND ${given}`)
+  await answer(running, [['Messages Limit', `1,000${ENTER}`]])
+  expect((await running.done).code).toBe(0)
+  expect((await nats.json('stream info THOUSAND')).config.max_msgs).toBe(1000)
+})
+
+test('Up on the first name of a picker stays there', async () => {
+  const [first] = await nats.json('stream ls --names')
+  const running = terminal('stream info')
+  await answer(running, [['type to filter', `\u001b[A${ENTER}`]])
+  expect((await running.done).stdout).toContain(`Information for Stream ${first}`)
+})
+
 describe('answers are checked at once', () => {
   const LIMITS =
     '--retention limits --discard old --max-msgs=-1 --max-msgs-per-subject=-1 --max-bytes=-1 --max-msg-size=-1 --no-allow-rollup --no-deny-delete --no-deny-purge'

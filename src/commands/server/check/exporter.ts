@@ -76,6 +76,9 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     })
 
     const {url} = exporter
+    if (!flags.host && !followsGoClient()) {
+      this.inform('Listening only on this machine; for others, add --host 0.0.0.0')
+    }
     if (outfile === undefined) this.log(url)
     else writeOutfile(outfile, url)
 

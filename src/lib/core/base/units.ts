@@ -67,6 +67,9 @@ export function formatNanoseconds(
   return parts.join('') || '0s'
 }
 
+/** `now` is the shortest age. Use it before a duration is parsed as a time in the past. */
+export const nowAsZero = (text: string): string => (/^now$/i.test(text) ? '0s' : text)
+
 /** Like parseNanoseconds, but in milliseconds with fractions. */
 export function parseMilliseconds(text: string): number | undefined {
   const nanoseconds = parseNanoseconds(text)
@@ -77,6 +80,9 @@ export function parseMilliseconds(text: string): number | undefined {
 const POWER_OF_TEN_BY_SUFFIX: Record<string, number> = {'': 0, k: 3, m: 6, g: 9, b: 9, t: 12}
 /** Larger numbers are mistakes, and slow to print. */
 const MAX_POWER = 30
+
+export const hasThousandsSeparators = (text: string): boolean =>
+  /^[1-9]\d{0,2}(,\d{3})+$/.test(text)
 
 const removeUnderscores = (text: string): string => text.replace(/(?<=\d)_(?=\d)/g, '')
 

@@ -96,7 +96,8 @@ function createInvalidValueError(where: string, input: string, expected: string)
   return new UsageError(`${where}: ${quote(input)} is not ${expected}`)
 }
 
-const A_DURATION = 'a duration; give a number with a unit, for example 500ms, 5s, 1h30m or 7d'
+export const A_DURATION =
+  'a duration; give a number with a unit, for example 500ms, 5s, 1h30m or 7d'
 const A_COUNT = 'a count; give a whole number from 0 up, for example 1000 or 10k'
 const A_SEQUENCE = 'a sequence; give a whole number from 0 up'
 const A_SIZE = 'a size; give a number of bytes, for example 512, 10k or 1MiB'

@@ -13,6 +13,7 @@ import {
 import {hasSecret, MASK, maskSecrets} from '#core/base/secrets.ts'
 import {quote, truncate} from '#core/base/text.ts'
 import {ASCII_DASH_HINT, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
+import {isWindows} from '#core/os/platform.ts'
 import {describeAlteration, findAlterations} from './altered-words.ts'
 import {globalFlags} from './flags.ts'
 import {type ExplainSetting, suggestCommonFlags, suggestFlag} from './suggest-flag.ts'
@@ -32,12 +33,16 @@ const TEXT_ARGS = ['body', 'payload', 'value', 'pattern']
 /** The arguments after a flag with a secret: the shell splits an unquoted secret at its spaces. */
 function listPossibleSecretParts(tokens: Token[]): string[] {
   const found: string[] = []
+  // The login in a URL ends with `@`.
+  const mayEndLogin = tokens.some((token) => token.kind === 'argument' && token.value.includes('@'))
+  const mayBeSplit = (flag: string) =>
+    isSecretFlag(flag) && (mayEndLogin || !/^server$|-proxy$/.test(flag))
   let followsSecret = false
   for (const token of tokens) {
     if (token.kind === 'argument' && followsSecret) found.push(token.value)
     // A header can contain a secret, too: `-H Authorization:Bearer SECRET`.
     if (isFlagToken(token)) {
-      followsSecret = isSecretFlag(token.flag.name) || hasSecret(token.value ?? '')
+      followsSecret = mayBeSplit(token.flag.name) || hasSecret(token.value ?? '')
     }
   }
   return found
@@ -142,6 +147,12 @@ function createUnknownFlagError(
   return new UsageError(message, joinHints(hints))
 }
 
+/** The shell splits `{"a":1,"b":2}` into `a:1` and `b:2`. Double quotes would strip those of JSON. */
+const describeQuotes = (word: string): string =>
+  /:|^[[{]|[\]}]$/.test(word) && !isWindows
+    ? `single quotes if it is JSON or has spaces: '{"id": 1}'`
+    : 'quotes if it has spaces'
+
 /** Guesses why there is a surplus argument, mainly from the flag before it. */
 function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string | undefined {
   const {flags = {}} = command
@@ -161,12 +172,12 @@ function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string
 
   if (suspectedFlag?.kind === 'option' && suspectedFlag.flag.name in flags) {
     const canRepeat = flags[suspectedFlag.flag.name]?.multiple
-    return `--${suspectedFlag.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each value' : 'put it in quotes if it has spaces'}`
+    return `--${suspectedFlag.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each value' : `put it in ${describeQuotes(word)}`}`
   }
 
   const textArgument = findTextArg(command)
   return textArgument
-    ? `put ${textArgument} in quotes if it has spaces`
+    ? `put ${textArgument} in ${describeQuotes(word)}`
     : (command.argumentAdvice?.invalid ?? suggestCommonFlags(command))
 }
 

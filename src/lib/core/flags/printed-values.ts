@@ -3,7 +3,7 @@
 
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
-import {formatNanoseconds, NANOSECONDS} from '#core/base/units.ts'
+import {formatNanoseconds, hasThousandsSeparators, NANOSECONDS} from '#core/base/units.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {DeclaredFlag, DeclaredFlags} from './facts.ts'
 import type {Syntax} from './syntax.ts'
@@ -131,7 +131,7 @@ function findNumberReplacement(
   if (flag.canBeUnlimited && normalizeSpelling(value) === 'unlimited') return '-1'
   if (flag.quantity === 'duration') return readJsonDuration(written, flag, value)
 
-  const hasCommas = flag.quantity === 'number' && /^[1-9]\d{0,2}(,\d{3})+$/.test(value)
+  const hasCommas = flag.quantity === 'number' && hasThousandsSeparators(value)
   return hasCommas ? value.replaceAll(',', '') : undefined
 }
 

@@ -28,9 +28,13 @@ export function resolveFileBody<Body extends string | undefined>(
   const file = body.slice(1)
   // The Go client takes the lines of the file, without their ends.
   if (followsGoClient()) return readNamedText(file).replace(/\r?\n$/, '')
+  const textAdvice =
+    way === 'argument'
+      ? 'run the command in another folder'
+      : `${way === 'dash' ? 'write -' : 'omit it'}, and begin with: printf %s ${quoteForShell(body)} |`
   throw new UsageError(
     `${quote(body)} names a file, but would be sent as text`,
-    `to send the file, replace it with ${REPLACEMENTS[way](quoteForShell(file))}`,
+    `to send the file, replace it with ${REPLACEMENTS[way](quoteForShell(file))}; to send the text, ${textAdvice}`,
   )
 }
 

@@ -2,9 +2,9 @@ import {NotFoundError, UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import {decodeFlags} from '#core/codecs/flags.ts'
+import {ageFlag} from '#core/flags/age.ts'
 import {
   confirmationFlags,
-  durationFlag,
   Flags,
   type FlagValues,
   repeatable,
@@ -31,7 +31,7 @@ const filterFlags = {
     'EXPRESSION',
     'Only dead letters for which this expression is true, for example: cause == "terminated" and data contains "acme"',
   ),
-  since: durationFlag({
+  since: ageFlag({
     summary: 'Only messages that a consumer gave up on within this duration, such as 2h',
   }),
   ...decodeFlags,

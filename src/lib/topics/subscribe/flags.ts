@@ -1,5 +1,6 @@
 import {MissingArgument, UsageError} from '#core/base/errors.ts'
 import {expression, printFlags} from '#core/codecs/flags.ts'
+import {ageFlag} from '#core/flags/age.ts'
 import {
   countFlag,
   durationFlag,
@@ -24,7 +25,7 @@ const startFlags = {
   last: Flags.boolean({summary: 'Start with the last message'}),
   'last-per-subject': Flags.boolean({summary: 'Start with the last message of each subject'}),
   new: Flags.boolean({summary: 'Only new messages'}),
-  since: durationFlag({summary: 'Start with messages stored this long ago'}),
+  since: ageFlag({summary: 'Start with messages stored this long ago'}),
   'start-sequence': sequenceFlag({summary: 'Start at this sequence'}),
 }
 

@@ -45,7 +45,8 @@ test.each([
   ['--host 0.0.0.0', {}, /^0\.0\.0\.0$/],
   ['', {NATS_COMPAT: 'go'}, /^(\[::\]|0\.0\.0\.0)$/],
 ])('prints the address on which it listens: %s %o', async (flags, env, host) => {
-  const {address} = await startExporter([ORDERS], {flags, env})
+  const {address, running} = await startExporter([ORDERS], {flags, env})
+  if (host.test('127.0.0.1')) await running.waitFor('stderr', /^\S+ Listening .* --host 0\.0\.0\.0/)
   expect(new URL(address).hostname).toMatch(host)
 })
 

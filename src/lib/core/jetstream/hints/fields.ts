@@ -119,6 +119,9 @@ function explainSettingOfOtherKind(name: string, topic: string): string | undefi
 function explainWithoutFlag({path}: Setting, topic: string, isEdit: boolean): string {
   const command = COMMANDS[`${topic} ${path}`]
   if (command) return `use: nats ${command}`
+  if (isEdit && topic === 'consumer' && /^(deliver_policy|opt_start_)/.test(path)) {
+    return 'the start cannot be changed, but `nats consumer reset` moves a consumer to another position; before nats-server 2.14, create a new consumer'
+  }
   if (isEdit && isAlwaysFixed(path, topic)) return describeFixed(path, topic)
   if (topic === 'kv' || topic === 'object') {
     return `${path} is a setting of streams, for which \`nats ${topic}\` has no flag`

@@ -1,6 +1,12 @@
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, MAX_UINT64, parseInteger} from '#core/base/integers.ts'
-import {formatNanoTime, parseMilliseconds, parseNanoTime, toRfc3339} from '#core/base/units.ts'
+import {
+  formatNanoTime,
+  nowAsZero,
+  parseMilliseconds,
+  parseNanoTime,
+  toRfc3339,
+} from '#core/base/units.ts'
 import {Flags} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {readServerTime} from '../api/clock.ts'
@@ -27,7 +33,7 @@ export function parsePosition(text: string, flag: string, now = Date.now()): Pos
   const sequence = parseInteger(text)
   if (sequence !== undefined && sequence >= 0 && sequence <= MAX_UINT64) return {sequence, flag}
 
-  const ago = parseMilliseconds(text)
+  const ago = parseMilliseconds(nowAsZero(text))
   if (ago !== undefined && ago >= 0) return {time: now - ago, age: ago}
 
   const time = parseExactTime(text)

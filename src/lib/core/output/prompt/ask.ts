@@ -3,6 +3,7 @@
 // answers its question, and names that flag in an error if there is no terminal.
 
 import {UsageError} from '#core/base/errors.ts'
+import {hasThousandsSeparators} from '#core/base/units.ts'
 import {formatNumber} from '../human.ts'
 import {sanitize} from '../sanitize.ts'
 import {writeStderr} from '../stdout.ts'
@@ -106,16 +107,21 @@ export async function askText(
   refuseWithoutTerminal(question, flag)
   const {input} = await import('@inquirer/prompts')
   const isHelp = (answer: string) => answer.trim() === '?'
+  // Tables print a number as `1,000`. Where such a text is valid, it stays.
+  const read = (answer: string) => {
+    const text = answer.trim()
+    return hasThousandsSeparators(text) && check?.(text) ? text.replaceAll(',', '') : text
+  }
   // For inquirer, true accepts an answer, and a text is the error.
   const validate = (answer: string) => {
-    const error = isHelp(answer) ? undefined : check?.(answer.trim())
+    const error = isHelp(answer) ? undefined : check?.(read(answer))
     return error ? sanitize(error) : true
   }
 
   for (;;) {
     const settings = {message: toMessage(question), default: initial || undefined, validate}
     const answer = await prompt((context) => input(settings, context))
-    if (!isHelp(answer)) return answer.trim()
+    if (!isHelp(answer)) return read(answer)
     writeStderr(`${help}\n`)
   }
 }
@@ -191,7 +197,7 @@ export async function pickName(
       return `${more}type to filter • ↑↓ navigate • ⏎ select`
     }
     const theme = {style: {keysHelpTip}}
-    return search({message: toMessage(question), source, pageSize, theme}, context)
+    return search({message: toMessage(question), source, pageSize, theme, loop: false}, context)
   }, input)
 }
 

@@ -1,6 +1,6 @@
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote, shellLine} from '#core/base/text.ts'
-import {parseMilliseconds, parseTime} from '#core/base/units.ts'
+import {nowAsZero, parseMilliseconds, parseTime} from '#core/base/units.ts'
 import {type FlagValues, numberFlag, repeatable} from '#core/flags/flags.ts'
 import {dateTime} from '#core/output/human.ts'
 import type {AccountClaims, Claims} from '../jwt/claims.ts'
@@ -18,7 +18,7 @@ const isFarAhead = (seconds: number) => seconds > Date.now() / 1000 + MAX_AHEAD
 
 /** Seconds since 1970. A time in the future would also revoke credentials that do not exist yet. */
 function parsePast(text: string): number | undefined {
-  const ago = parseMilliseconds(text)
+  const ago = parseMilliseconds(nowAsZero(text))
   const time = ago === undefined ? parseTime(text)?.getTime() : Date.now() - ago
   return time === undefined || time > Date.now() ? undefined : Math.floor(time / 1000)
 }

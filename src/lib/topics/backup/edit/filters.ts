@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
-import {parseNanoseconds, parseNanoTime, toRfc3339} from '#core/base/units.ts'
+import {nowAsZero, parseNanoseconds, parseNanoTime, toRfc3339} from '#core/base/units.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import {decodeHeaders, type HeaderList, headerProblem} from '#core/message/headers.ts'
 import {checkSubject, matcher} from '#core/message/subject.ts'
@@ -54,7 +54,7 @@ function parseMoment(flag: string, text: string, now: bigint): bigint {
   const time = parseNanoTime(toRfc3339(text) ?? '')
   if (time !== undefined) return time
 
-  const age = parseNanoseconds(text)
+  const age = parseNanoseconds(nowAsZero(text))
   if (age !== undefined && age >= 0) return now - BigInt(age)
   throw new UsageError(
     `${flag}: ${quote(text)} is not a time or a duration`,

@@ -6,7 +6,6 @@ import {NotFoundError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
-import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'
 import {type BucketKind, bucketInfo, KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
@@ -17,6 +16,7 @@ import type {BucketPlan} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {DryRunContext} from './check-context.ts'
 import {BUCKET_DESCRIPTION, isCreatedByBenchmark} from './own-stream.ts'
+import {purgeAndReport} from './purge.ts'
 import {createAndWait, reconfigure, withOpenFields} from './reconfigure.ts'
 
 const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
@@ -66,7 +66,7 @@ async function setUpPutting(
   context: SetupContext<'bucket'>,
   kind: BucketKind,
 ): Promise<WorkloadSetup> {
-  const {plan, api, announcement} = context
+  const {plan, api} = context
   const config = toStreamConfig(kind, plan.bucket)
   const found = await ifFound(streamInfo(api, config.name))
   const info = found
@@ -77,7 +77,7 @@ async function setUpPutting(
         context,
       )
 
-  if (plan.bucket.purge) await purgeStream(api, info.config.name, {}, announcement)
+  if (plan.bucket.purge) await purgeAndReport(context, info)
   return {
     facts: collectFacts(info, NOT_COUNTED),
     stream: info.config,

@@ -8,7 +8,6 @@ import type {Integer} from '#core/base/integers.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
-import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {
   checkFeaturesOfVersion,
   jetstreamVersion,
@@ -26,6 +25,7 @@ import {getSubjectFilter, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {DryRunContext} from './check-context.ts'
 import {findUnchangeableSetting, isOwnStream, STREAM_DESCRIPTION} from './own-stream.ts'
+import {purgeAndReport} from './purge.ts'
 import {
   checkSubjectsReachStream,
   probeByRequest,
@@ -55,13 +55,13 @@ export async function setUpStream(
   context: SetupContext<'subject' | 'stream'>,
   batchKind?: keyof typeof BATCH_KINDS,
 ): Promise<WorkloadSetup> {
-  const {plan, api, announcement} = context
+  const {plan, api} = context
   const version = await checkServerVersion(api, plan, batchKind)
   const info = await findOrCreate(context, version)
   const {config, cluster} = info
   checkAllowsBatches(config, batchKind)
 
-  if (plan.stream.purge) await purgeStream(api, config.name, {}, announcement)
+  if (plan.stream.purge) await purgeAndReport(context, info)
   return {facts: {}, stream: config, leader: cluster?.leader, target: info}
 }
 

@@ -14,7 +14,6 @@ import {
   consumerNames,
   isPush,
 } from '#core/jetstream/api/consumers.ts'
-import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo, streamSettings} from '#core/jetstream/api/streams.ts'
 import {ifSuccessful, USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
@@ -29,6 +28,7 @@ import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {DryRunContext} from './check-context.ts'
 import {createConsumerConfig, setUpOwnConsumer} from './own-consumer.ts'
 import {missingStreamError} from './publish.ts'
+import {purgeAndReport} from './purge.ts'
 
 /**
  * Finds the stream, checks that the server supports the filters, and purges it with --purge.
@@ -36,11 +36,8 @@ import {missingStreamError} from './publish.ts'
  * @returns the stream before the purge
  * @throws NotFoundError
  */
-async function findAndPurgeStream({
-  plan,
-  api,
-  announcement,
-}: SetupContext<'stream'>): Promise<StreamInfo> {
+async function findAndPurgeStream(context: SetupContext<'stream'>): Promise<StreamInfo> {
+  const {plan, api} = context
   const {name, purge} = plan.stream
   const found = await ifFound(streamInfo(api, name))
   if (!found) throw missingStreamError(api, name, suggestFilling(name))
@@ -48,7 +45,7 @@ async function findAndPurgeStream({
   if ((plan.consumer?.filter?.length ?? 0) > 1) {
     await checkFeatures(api, [toRequirement('several filters', 'severalFilters')])
   }
-  if (purge) await purgeStream(api, name, {}, announcement)
+  if (purge) await purgeAndReport(context, found)
   return found
 }
 

@@ -1,6 +1,7 @@
 // Turns options (the values of flags, or the answers to prompts) into the configuration of a
 // consumer. `buildConsumer` first checks the options, and `applyOptions` only applies them.
 // The mode of a consumer is push or pull. --target, the deliver subject, makes it a push consumer.
+
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, minus, toInteger} from '#core/base/integers.ts'
 import {parseMilliseconds} from '#core/base/units.ts'
@@ -17,7 +18,7 @@ import {nanoDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type ConsumerOptions, readBackoffRange} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
-import {pauseUntil, startPolicy} from './time.ts'
+import {parseStartAge, pauseUntil, startPolicy} from './time.ts'
 
 /** The stream that gets the consumer. With --validate or --output, there is none. */
 export type Place = {api: JetStreamApi; stream: string}
@@ -27,7 +28,7 @@ export async function readNow(
   place: Place | undefined,
   {deliver = '', pause = ''}: ConsumerOptions,
 ): Promise<Date> {
-  const hasDuration = [deliver, pause].some((text) => parseMilliseconds(text))
+  const hasDuration = parseStartAge(deliver) !== undefined || parseMilliseconds(pause)
   return new Date(place && hasDuration ? await readServerTime(place.api, place.stream) : Date.now())
 }
 

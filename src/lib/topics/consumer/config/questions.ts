@@ -237,13 +237,9 @@ async function askBackoff(option: Option, options: ConsumerOptions): Promise<'li
   const proposed = String(
     countBackoffSteps(options, options['max-deliver'], PROPOSED_BACKOFF_STEPS),
   )
+  const question = 'Number of steps to generate in the policy'
   options['backoff-steps'] ??= Number(
-    await askFlag(
-      'Number of steps to generate in the policy',
-      'backoff-steps',
-      proposed,
-      checkSteps,
-    ),
+    readCountOrMinusOne(await askFlag(question, 'backoff-steps', proposed, checkSteps)),
   )
   return 'linear'
 }

@@ -13,6 +13,13 @@ const POLICIES: Record<string, string> = {
   lastpersubject: 'last_per_subject',
 }
 
+/** The milliseconds of a --deliver such as `1h` or `now`. `0` may be meant as a sequence. */
+export function parseStartAge(text = ''): number | undefined {
+  if (/^now$/i.test(text)) return 0
+  const ago = parseMilliseconds(text) ?? 0
+  return ago > 0 ? ago : undefined
+}
+
 /**
  * Parses --deliver: a policy, a sequence, a time or an age, also as `consumer info` prints them.
  *
@@ -27,9 +34,8 @@ export function startPolicy(given: string, now: Date): Partial<ConsumerConfig> {
     return {deliver_policy: 'by_start_sequence', opt_start_seq: parseInteger(text)}
   }
 
-  const ago = parseMilliseconds(text)
-  const start =
-    ago !== undefined && ago > 0 ? new Date(now.getTime() - ago).toISOString() : toRfc3339(text)
+  const ago = parseStartAge(text)
+  const start = ago === undefined ? toRfc3339(text) : new Date(now.getTime() - ago).toISOString()
   if (start) return {deliver_policy: 'by_start_time', opt_start_time: start}
   throw new UsageError(
     `--deliver: ${JSON.stringify(given)} is not a valid start position`,

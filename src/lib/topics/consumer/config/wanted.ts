@@ -1,6 +1,7 @@
 // A new consumer comes from flags and prompts (`consumerFromFlags`), or from a file (`consumerFromFile`). Its name
 // may exist already, and `add` then updates that consumer. So `toWantedConsumer` adds what the
 // comparison needs: which fields the user gave, and which times are relative to now.
+
 import type {Json} from '#core/base/json.ts'
 import {parseMilliseconds} from '#core/base/units.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
@@ -25,6 +26,7 @@ import {
 import type {ConsumerOptions} from './flags.ts'
 import {askConsumer, askName, listOpenQuestions} from './questions.ts'
 import {checkStartSequence, replaceUnreliableStartTime} from './start.ts'
+import {parseStartAge} from './time.ts'
 
 const DURATIONS = [...durationFlags(CONSUMER_FIELDS), 'backoff-min', 'backoff-max']
 
@@ -118,7 +120,7 @@ export async function toWantedConsumer(
   // A duration gives another time in each run. For the fields in `relative`, an existing consumer
   // keeps the time that the same duration gave it, so that repeating the command changes nothing.
   const relative: WantedConsumer['relative'] = []
-  if (parseMilliseconds(flags.deliver ?? '')) relative.push('opt_start_time')
+  if (parseStartAge(flags.deliver) !== undefined) relative.push('opt_start_time')
   // A pause is kept only if defaults are assumed, because such a run must not change the consumer.
   // Otherwise, as with --defaults, the same command pauses the consumer again.
   if (parseMilliseconds(flags.pause ?? '') && assumesDefaults) relative.push('pause_until')

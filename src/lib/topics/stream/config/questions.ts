@@ -320,6 +320,9 @@ async function askMirrorOrSource(given: string, kind: 'mirror' | 'source'): Prom
 
 type Ask = (question: string, check?: AnswerCheck, initial?: string) => Promise<string>
 
+const readTime = (text: string) =>
+  /^now$/i.test(text) ? new Date().toISOString() : toRfc3339(text)
+
 async function askStart(label: string, ask: Ask): Promise<Partial<StreamSource>> {
   const capitalized = label.charAt(0).toUpperCase() + label.slice(1)
   const checkSequence: AnswerCheck = (answer) =>
@@ -328,11 +331,11 @@ async function askStart(label: string, ask: Ask): Promise<Partial<StreamSource>>
   if (sequence > 0) return {opt_start_seq: sequence}
 
   const checkTime: AnswerCheck = (answer) =>
-    answer === '' || toRfc3339(answer)
+    answer === '' || readTime(answer)
       ? undefined
       : 'not a time such as 2026-01-31 23:59:59 (local) or 2026-01-31T23:59:59Z'
   const time = await ask(`${capitalized} Start Time (YYYY-MM-DD HH:MM:SS)`, checkTime)
-  return time ? {opt_start_time: toRfc3339(time)} : {}
+  return time ? {opt_start_time: readTime(time)} : {}
 }
 
 async function askFilters(label: string, ask: Ask): Promise<Partial<StreamSource>> {

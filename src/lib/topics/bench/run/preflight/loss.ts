@@ -16,7 +16,6 @@ import {describeRefusal} from '#core/jetstream/api/permissions.ts'
 import {type LeaderInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import type {Routes} from '#core/jetstream/loss/routes.ts'
-import {counted} from '#core/output/human.ts'
 import {needsYesForSideEffects} from '#core/output/prompt/questions.ts'
 import {type Notice, toWarning} from '#core/output/reporter.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
@@ -42,8 +41,6 @@ export type BenchmarkForecast = {
   hasForeignLoss: boolean
   /** About streams that store the messages of a benchmark, although it does not name them. */
   warnings: Notice[]
-  /** What is purged without a confirmation: `5 messages from stream benchstream`. */
-  ownPurges: string[]
 }
 
 /**
@@ -95,9 +92,6 @@ export async function forecastBenchmarks(
     lossPlan,
     hasForeignLoss: losses.some(({loss}) => isLoss(loss)),
     warnings: effects.flatMap(({unintendedWrites}) => unintendedWrites),
-    ownPurges: ownPurges.map(
-      ({title, state}) => `${counted(state.messages, 'message')} from ${title}`,
-    ),
   }
 }
 

@@ -6,9 +6,9 @@
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {minOfList} from '#core/base/integers.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
-import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {bytes, duration} from '#core/output/human.ts'
+import {SILENT} from '#core/output/reporter.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {clock, sleep} from '../../measure/clock.ts'
 import {describeUnsteady} from '../../report/search.ts'
@@ -17,6 +17,7 @@ import {getFigure} from '../../result/figures.ts'
 import {formatRate} from '../../result/format.ts'
 import type {BenchmarkResult, RateStep} from '../../result/result.ts'
 import {isCreatedByBenchmark} from '../../setup/own-stream.ts'
+import {purgeAndReport} from '../../setup/purge.ts'
 import {readWords} from '../agent-arguments.ts'
 import {createPlan} from '../create-plan.ts'
 import {
@@ -258,7 +259,9 @@ class StepRunner {
     if (!info || !isCreatedByBenchmark(info.config)) return Infinity
 
     const {config, state} = info
-    if (state.messages > 0) await purgeStream(api, config.name, {}, announcement)
+    // Later steps purge only their own messages.
+    const reporter = this.latestResult ? SILENT : this.env.reporter
+    if (state.messages > 0) await purgeAndReport({api, announcement, reporter}, info)
     return Number(config.max_bytes) > 0 ? Number(config.max_bytes) : Infinity
   }
 
