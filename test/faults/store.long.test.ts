@@ -95,7 +95,7 @@ const source: UploadSource = {
   async *read() {
     yield {buffer: Buffer.from(CONTENT), size: CONTENT.length, pieces: 0}
   },
-  async close() {},
+  async [Symbol.asyncDispose]() {},
 }
 
 async function createBucket({stream}: Trial): Promise<void> {

@@ -103,19 +103,15 @@ ${COMMAND_HELP}`
 
     const acknowledge = chooseAcknowledgement(flags, `${stream} > ${consumer}`, info.config)
     if (leavesUnanswered(flags)) await refuseIfDeliveryDeletes(api, info, this.reporter)
-    const output = new OutputStream()
-    try {
-      await printMessages(api, info, output, {
-        printing,
-        acknowledge,
-        count: flags.count,
-        timeout: api.timeout,
-        delay: flags.wait,
-        reporter: this.reporter,
-      })
-    } finally {
-      await output.end()
-    }
+    await using output = new OutputStream()
+    await printMessages(api, info, output, {
+      printing,
+      acknowledge,
+      count: flags.count,
+      timeout: api.timeout,
+      delay: flags.wait,
+      reporter: this.reporter,
+    })
   }
 }
 

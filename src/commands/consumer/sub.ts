@@ -66,25 +66,21 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
     }
 
     if (!flags.ack) await refuseIfDeliveryDeletes(api, info, this.reporter)
-    const output = new OutputStream()
-    try {
-      if (!isPush(info.config)) return await printMessages(api, info, output, options)
+    await using output = new OutputStream()
+    if (!isPush(info.config)) return await printMessages(api, info, output, options)
 
-      const {interrupt} = this
-      const within =
-        policy === 'flow_control' ? 'by flow control' : `within ${goDuration(Number(wait) / 1e6)}`
-      const confirmed =
-        acknowledge || policy === 'flow_control' ? `acknowledged ${within}` : 'not acknowledged'
-      this.notice(`Subscribing to ${subject}: messages are ${confirmed}`)
+    const {interrupt} = this
+    const within =
+      policy === 'flow_control' ? 'by flow control' : `within ${goDuration(Number(wait) / 1e6)}`
+    const confirmed =
+      acknowledge || policy === 'flow_control' ? `acknowledged ${within}` : 'not acknowledged'
+    this.notice(`Subscribing to ${subject}: messages are ${confirmed}`)
 
-      await printMessages(api, info, output, {
-        ...options,
-        quiet: true,
-        group: flags['deliver-group'],
-        interrupt,
-      })
-    } finally {
-      await output.end()
-    }
+    await printMessages(api, info, output, {
+      ...options,
+      quiet: true,
+      group: flags['deliver-group'],
+      interrupt,
+    })
   }
 }

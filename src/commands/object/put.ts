@@ -24,7 +24,7 @@ import {canAsk} from '#core/output/prompt/questions.ts'
 import {checkObjectName, findStored, nameOfFile} from '#topics/object/meta.ts'
 import {putObject, resolveChunkSize} from '#topics/object/put.ts'
 import {renderObject} from '#topics/object/render.ts'
-import {openUploadSource, pipeSource, type UploadSource} from '#topics/object/source.ts'
+import {openUploadSource, pipeSource} from '#topics/object/source.ts'
 
 export default class ObjectPut extends NatsCommand {
   readonly impact = 'writes'
@@ -65,54 +65,50 @@ An existing object is replaced atomically, but not by an empty pipe. If two uplo
     const headers = flags.header && toObject(valuesByName(parseHeaders(flags.header)))
     const metadata = metadataMap(flags.metadata ?? [])
 
-    const source: UploadSource =
+    await using source =
       file === undefined
         ? pipeSource('stdin', openStdin(), {isPipe: isStdinPipe()})
         : await openUploadSource(file)
 
-    try {
-      const api = await this.jetstream()
-      const chunkSize = resolveChunkSize(api, flags['chunk-size'])
-      // `before` can also be a delete marker or broken metadata. The upload expects its revision,
-      // but only a readable object counts as replaced.
-      const before = await findStored(api, bucket, name, {mayBeNew: true})
-      const replaced =
-        before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
-      if (replaced && !flags.force && canAsk()) {
-        this.changes.showOnStdout(`${renderObject(replaced)}\n`)
-      }
-      // Only a replacement is confirmed, and needs --force without a terminal. A new object needs
-      // an announcement too, because a failed upload removes its chunks.
-      const plan: LossPlan = {
-        effect: `store ${bucket} > ${name}`,
-        question: `Replace existing file ${bucket} > ${name}?`,
-        streams: [toStreamName(OBJECT, bucket)],
-        asks: replaced && 'required',
-      }
-      const announcement = await this.changes.confirmLossIfAny(plan, flags)
-
-      const bar =
-        flags.progress && source.size !== undefined ? new Progress(source.size, 'bytes') : undefined
-      const object = {bucket, name, description, headers, metadata, chunkSize, before}
-      const {reporter, interrupt: signal} = this
-      const hooks = {
-        announcement,
-        signal,
-        reporter,
-        progress: (stored: number) => bar?.update(stored),
-      }
-      const stored = await putObject(api, source, object, hooks).finally(() => bar?.finish())
-
-      if (replaced) {
-        this.changes.logDeletionToStderr(
-          `Replaced ${bucket} > ${name} (${formatBytes(replaced.meta.size)})`,
-        )
-      }
-      this.log(`\n${renderObject(stored)}`)
-      this.changes.logOutcomeLast(`Stored ${bucket} > ${name}`)
-      return {...stored.meta, revision: stored.revision}
-    } finally {
-      await source.close()
+    const api = await this.jetstream()
+    const chunkSize = resolveChunkSize(api, flags['chunk-size'])
+    // `before` can also be a delete marker or broken metadata. The upload expects its revision,
+    // but only a readable object counts as replaced.
+    const before = await findStored(api, bucket, name, {mayBeNew: true})
+    const replaced =
+      before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
+    if (replaced && !flags.force && canAsk()) {
+      this.changes.showOnStdout(`${renderObject(replaced)}\n`)
     }
+    // Only a replacement is confirmed, and needs --force without a terminal. A new object needs
+    // an announcement too, because a failed upload removes its chunks.
+    const plan: LossPlan = {
+      effect: `store ${bucket} > ${name}`,
+      question: `Replace existing file ${bucket} > ${name}?`,
+      streams: [toStreamName(OBJECT, bucket)],
+      asks: replaced && 'required',
+    }
+    const announcement = await this.changes.confirmLossIfAny(plan, flags)
+
+    const bar =
+      flags.progress && source.size !== undefined ? new Progress(source.size, 'bytes') : undefined
+    const object = {bucket, name, description, headers, metadata, chunkSize, before}
+    const {reporter, interrupt: signal} = this
+    const hooks = {
+      announcement,
+      signal,
+      reporter,
+      progress: (stored: number) => bar?.update(stored),
+    }
+    const stored = await putObject(api, source, object, hooks).finally(() => bar?.finish())
+
+    if (replaced) {
+      this.changes.logDeletionToStderr(
+        `Replaced ${bucket} > ${name} (${formatBytes(replaced.meta.size)})`,
+      )
+    }
+    this.log(`\n${renderObject(stored)}`)
+    this.changes.logOutcomeLast(`Stored ${bucket} > ${name}`)
+    return {...stored.meta, revision: stored.revision}
   }
 }

@@ -26,10 +26,10 @@ const chooseChunkSize = ({load}: LinkTrial) => (load.size > 128 * 1024 ? load.si
 
 const put: Transfer = async ({api, reporter, interrupt: signal}, trial, folder) => {
   const {bucket, name: stream} = trial.stream
-  const source = await openUploadSource(join(folder, '0'))
+  await using source = await openUploadSource(join(folder, '0'))
   const object = {bucket, name: '0', chunkSize: chooseChunkSize(trial)}
   const hooks = {announcement: Announcement.forOwnData(stream), signal, reporter}
-  await putObject(api, source, object, hooks).finally(() => source.close())
+  await putObject(api, source, object, hooks)
 }
 
 const get: Transfer = async ({api, reporter, interrupt: signal}, {stream}, folder) => {

@@ -281,6 +281,9 @@ function describeSystemError(error: ErrorWithDetails): ErrorDescription | undefi
  * stack trace. Secrets are masked.
  */
 export function describeError(thrown: unknown): ErrorDescription {
+  // The work has failed, and then the cleanup of a `using`. The first error is the cause.
+  if (thrown instanceof SuppressedError) return describeError(thrown.suppressed)
+
   const error = (thrown instanceof Error ? thrown : new Error(String(thrown))) as ErrorWithDetails
   const unexpected = {message: error.message, exitCode: ExitCode.Failed, stack: error.stack}
   const {message, hint, exitCode, stack}: ErrorDescription = describeExpected(error) ?? unexpected

@@ -153,23 +153,18 @@ function moveByCopying(draftPath: string, target: string): void {
 
 /** `copyFileSync` would change the mode of the target, and remove it after a failure. */
 function copyContent(draftPath: string, target: string): void {
-  const from = openSync(draftPath, 'r')
-  let to: number | undefined
-  try {
-    to = openSync(target, constants.O_WRONLY)
-    const buffer = Buffer.allocUnsafe(COPY_BYTES)
-    for (let length = readSync(from, buffer); length > 0; length = readSync(from, buffer)) {
-      writeToDescriptor(to, buffer.subarray(0, length))
-    }
-
-    const {size, atimeMs, mtimeMs} = fstatSync(from)
-    ftruncateSync(to, size)
-    fsyncSync(to)
-    ignoreErrors(() => futimesSync(to!, atimeMs / 1000, mtimeMs / 1000))
-  } finally {
-    closeSync(from)
-    if (to !== undefined) closeSync(to)
+  using files = new DisposableStack()
+  const from = files.adopt(openSync(draftPath, 'r'), closeSync)
+  const to = files.adopt(openSync(target, constants.O_WRONLY), closeSync)
+  const buffer = Buffer.allocUnsafe(COPY_BYTES)
+  for (let length = readSync(from, buffer); length > 0; length = readSync(from, buffer)) {
+    writeToDescriptor(to, buffer.subarray(0, length))
   }
+
+  const {size, atimeMs, mtimeMs} = fstatSync(from)
+  ftruncateSync(to, size)
+  fsyncSync(to)
+  ignoreErrors(() => futimesSync(to, atimeMs / 1000, mtimeMs / 1000))
 }
 
 /**

@@ -65,13 +65,7 @@ export async function restoreWithProgress(
     flush()
   }
 
-  const source = await ArchiveSource.open(plan.file)
-  let info: StreamInfo
-  try {
-    info = await transfer(api, plan, source, {...output, log})
-  } finally {
-    await source.close()
-  }
+  const info = await transfer(api, plan, {...output, log})
 
   // The Go client rounds to seconds.
   const seconds = Math.round((performance.now() - started) / 1000)
@@ -92,11 +86,11 @@ export async function restoreWithProgress(
 async function transfer(
   api: JetStreamApi,
   plan: RestorePlan,
-  source: ArchiveSource,
   {log, reporter, signal, progress: showProgress, announcement}: RestoreOutput,
 ): Promise<StreamInfo> {
   const {folder, file, backup, sources} = plan
   const {name} = backup.config
+  await using source = await ArchiveSource.open(file)
   const {size} = source
   signal.throwIfAborted()
   const upload = new Upload(api, await openUpload(api, backup, announcement))

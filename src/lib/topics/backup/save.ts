@@ -257,16 +257,18 @@ async function takeSnapshot(
     window_size: windowSize,
   }
 
-  const file = openSync(path, 'w')
+  using cleanup = new DisposableStack()
+  const file = cleanup.adopt(openSync(path, 'w'), closeSync)
   const download = startDownload(api, file, hooks)
-  const unwatch = watchConnection(api.connection, {
-    lost: () => download.fail(new TransferError('the connection was lost')),
-  })
-  const stopMeasuring = getLink(api.connection).watchSpeed()
+  cleanup.defer(download.stop)
+  const lost = () => download.fail(new TransferError('the connection was lost'))
+  cleanup.defer(watchConnection(api.connection, {lost}))
+  cleanup.defer(getLink(api.connection).watchSpeed())
   const subscription = tapSubscription(api.connection, request.deliver_subject, {
     message: download.receive,
     error: download.fail,
   })
+  cleanup.defer(() => subscription.unsubscribe())
 
   try {
     const unwatchLeader = check ? watchLeader(api, stream, download.fail) : () => {}
@@ -298,12 +300,6 @@ async function takeSnapshot(
     const isUnanswered = exitCode === ExitCode.Timeout && !(error instanceof TransferError)
     if (isUnanswered && !seemsSingle(api)) throw new TransferError(message, {exitCode, hint})
     throw error
-  } finally {
-    unwatch()
-    stopMeasuring()
-    subscription.unsubscribe()
-    download.stop()
-    closeSync(file)
   }
 }
 

@@ -22,7 +22,7 @@ export interface UploadSource {
    * `giveBack`.
    */
   read(blocks: BlockPool, signal: AbortSignal): AsyncGenerator<UploadBlock>
-  close(): Promise<void>
+  [Symbol.asyncDispose](): Promise<void>
 }
 
 const BLOCK_BYTES = 2 * 1024 * 1024
@@ -165,7 +165,7 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
 
   const size = Number(opened.size)
   const modified = formatNanoTime(opened.mtimeNs)
-  return {what, size, modified, isRepeatable: true, read, close: () => file.close()}
+  return {what, size, modified, isRepeatable: true, read, [Symbol.asyncDispose]: () => file.close()}
 }
 
 /** An input of unknown size that can be read only once. */
@@ -181,5 +181,5 @@ export const pipeSource = (
     for await (const piece of addAbortSignal(signal, input as Readable)) yield* blocks.fill(piece)
     yield* blocks.rest()
   },
-  close: async () => void (input as Readable).destroy?.(),
+  [Symbol.asyncDispose]: async () => void (input as Readable).destroy?.(),
 })

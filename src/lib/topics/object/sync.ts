@@ -306,23 +306,19 @@ async function performAction(
       import('./put.ts'),
       import('./source.ts'),
     ])
-    const source = await openUploadSource(file)
+    await using source = await openUploadSource(file)
 
-    try {
-      const old: Partial<ObjectMeta> = before && !before.meta.deleted ? before.meta : {}
-      // The modification time is that of the new file.
-      const {[MTIME_METADATA_KEY]: _, ...metadata} = old.metadata ?? {}
-      const object = {
-        bucket,
-        name: checkObjectName(name),
-        description: old.description,
-        headers: old.headers,
-        metadata,
-      }
-      await putObject(api, source, {...object, before}, {announcement, signal, reporter})
-    } finally {
-      await source.close()
+    const old: Partial<ObjectMeta> = before && !before.meta.deleted ? before.meta : {}
+    // The modification time is that of the new file.
+    const {[MTIME_METADATA_KEY]: _, ...metadata} = old.metadata ?? {}
+    const object = {
+      bucket,
+      name: checkObjectName(name),
+      description: old.description,
+      headers: old.headers,
+      metadata,
     }
+    await putObject(api, source, {...object, before}, {announcement, signal, reporter})
   } else if (planned.action === 'get') {
     const {getFile} = await import('./get.ts')
     makeFolder(dirname(planned.file))

@@ -164,14 +164,13 @@ export class Attempt implements OrderedReader {
     })
 
     const disconnected = () => this.onLost('the connection was lost', ExitCode.Unreachable)
-    const stopWatching = watchConnection(api.connection, {
-      lost: disconnected,
-      renewed: disconnected,
-    })
-    const stopMeasuring = getLink(api.connection).watchSpeed()
-    const timer = setInterval(() => this.checkHeartbeat(), HEARTBEAT_MS)
+    using cleanup = new DisposableStack()
+    cleanup.defer(watchConnection(api.connection, {lost: disconnected, renewed: disconnected}))
+    cleanup.defer(getLink(api.connection).watchSpeed())
+    cleanup.use(setInterval(() => this.checkHeartbeat(), HEARTBEAT_MS))
     const abort = () => this.onError(session.signal.reason)
     session.signal.addEventListener('abort', abort)
+    cleanup.defer(() => session.signal.removeEventListener('abort', abort))
 
     this.open().catch((error) => {
       // The consumer was to take over from gets, which can continue if it is not permitted.
@@ -180,14 +179,7 @@ export class Attempt implements OrderedReader {
       this.end({kind: isTemporary ? 'lost' : 'failed', error})
     })
 
-    try {
-      return await outcome
-    } finally {
-      session.signal.removeEventListener('abort', abort)
-      clearInterval(timer)
-      stopWatching()
-      stopMeasuring()
-    }
+    return await outcome
   }
 
   private async open(): Promise<void> {

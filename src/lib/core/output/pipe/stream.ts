@@ -155,6 +155,10 @@ export class OutputStream {
     if (!this.hasFailed) await this.taken()
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.end()
+  }
+
   /** Empties the block, except for an incomplete last line that is shorter than ATOMIC_BYTES. */
   private flushWholeLines(): void {
     const bytes = this.block.subarray(0, this.usedBytes)

@@ -105,7 +105,7 @@ export class ArchiveInput {
     return false
   }
 
-  close(): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
     return this.file.close()
   }
 

@@ -1,4 +1,4 @@
-import {closeSync, fsyncSync, futimesSync, mkdtempSync, openSync, rmSync} from 'node:fs'
+import {closeSync, fsyncSync, futimesSync, mkdtempDisposableSync, openSync, rmSync} from 'node:fs'
 import {dirname, join, resolve} from 'node:path'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
@@ -78,13 +78,9 @@ export class PendingFolder {
   }
 
   private createFolder(description: BackupDescription): void {
-    const draft = mkdtempSync(join(dirname(this.partialArchive), '.backup-'))
-    try {
-      this.moveInto(draft, description)
-      renameFile(draft, resolve(this.folder))
-    } finally {
-      rmSync(draft, {recursive: true, force: true})
-    }
+    using draft = mkdtempDisposableSync(join(dirname(this.partialArchive), '.backup-'))
+    this.moveInto(draft.path, description)
+    renameFile(draft.path, resolve(this.folder))
   }
 
   /** The description comes last: without it, a folder is not a backup. */

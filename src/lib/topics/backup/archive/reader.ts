@@ -29,13 +29,11 @@ export type ReadOptions = {
  * @throws CliError if its beginning is damaged
  */
 export async function isNewFormat(path: string): Promise<boolean> {
-  const input = await ArchiveInput.open(path)
+  await using input = await ArchiveInput.open(path)
   try {
     return await readMagic(input)
   } catch (error) {
     throw explainDamage(error, path, new EntryParser())
-  } finally {
-    await input.close()
   }
 }
 
@@ -50,7 +48,7 @@ export async function* readArchive(
   path: string,
   options: ReadOptions = {},
 ): AsyncGenerator<ArchiveEntry, void> {
-  const input = await ArchiveInput.open(path, options.onRead, options.reuseBuffers)
+  await using input = await ArchiveInput.open(path, options.onRead, options.reuseBuffers)
   const parser = new EntryParser()
   try {
     if (!(await readMagic(input))) {
@@ -73,8 +71,6 @@ export async function* readArchive(
     if (!(await input.isOver())) throw new Damage('there is data after the end of the archive')
   } catch (error) {
     throw explainDamage(error, path, parser)
-  } finally {
-    await input.close()
   }
 }
 
@@ -84,14 +80,10 @@ export async function* readArchive(
  * @returns the rest of their last chunk, and the place of the next chunk in the file
  */
 export async function skipEntries(path: string, count: number) {
-  const input = await ArchiveInput.open(path)
-  try {
-    await readMagic(input)
-    for (let i = 0; i < count; i++) await input.read(measureEntry(await readHead(input)))
-    return {rest: input.take(input.available), offset: input.nextChunkOffset}
-  } finally {
-    await input.close()
-  }
+  await using input = await ArchiveInput.open(path)
+  await readMagic(input)
+  for (let i = 0; i < count; i++) await input.read(measureEntry(await readHead(input)))
+  return {rest: input.take(input.available), offset: input.nextChunkOffset}
 }
 
 async function readMagic(input: ArchiveInput): Promise<boolean> {

@@ -108,7 +108,7 @@ export class ArchiveSource {
     if (!isSame) throw new CliError('the archive was modified during the restore')
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.rewrittenPieces.return(undefined)
     await this.file.close()
   }

@@ -21,7 +21,7 @@ export type OldContents = {
 /** Reads the small files of an older archive, as far as that is not damaged. */
 export async function readOldContents(path: string): Promise<OldContents> {
   const contents: OldContents = {consumers: []}
-  const input = await ArchiveInput.open(path, undefined, true)
+  await using input = await ArchiveInput.open(path, undefined, true)
   try {
     await input.start()
     for await (const {name, text} of readSmallFiles(input)) {
@@ -32,8 +32,6 @@ export async function readOldContents(path: string): Promise<OldContents> {
     }
   } catch (error) {
     if (!(error instanceof Damage)) throw error
-  } finally {
-    await input.close()
   }
   return contents
 }

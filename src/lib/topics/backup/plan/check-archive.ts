@@ -53,7 +53,7 @@ async function checkEntries(
 
 /** Only servers know the files in the older format, so this checks the checksums and the end. */
 async function checkTar(path: string, onRead: ReadOptions['onRead'], onFiles: Hooks['onFiles']) {
-  const input = await ArchiveInput.open(path, onRead)
+  await using input = await ArchiveInput.open(path, onRead)
   try {
     await input.start()
     let end = Buffer.alloc(0)
@@ -70,7 +70,5 @@ async function checkTar(path: string, onRead: ReadOptions['onRead'], onFiles: Ho
     throw new CliError(`${quote(path)} is damaged: ${error.message}`, {
       hint: 'use another copy of the backup, or back up the stream again',
     })
-  } finally {
-    await input.close()
   }
 }

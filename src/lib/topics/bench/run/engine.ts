@@ -139,42 +139,38 @@ export async function runBench(
   const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.(context)) ?? {facts: {}}
   const hintIfStreamWasFull = await checkTargetCapacity(context, setup)
 
-  const bench = new RunningBenchmark(task, env, setup, schedule)
+  await using bench = new RunningBenchmark(task, env, setup, schedule)
   const started = new Date().toISOString()
-  try {
-    const server = await measureServer(connection, settings)
-    const receiver = receiving && (await measureServer(receiving.connection, receiving.settings))
-    await bench.connectClients(server)
-    const runs = await bench.runAll()
-    const {earlyEnd, agents} = bench
-    // Each group is a thread of this process, or an agent.
-    const localThreads = bench.groups.length - agents.length
+  const server = await measureServer(connection, settings)
+  const receiver = receiving && (await measureServer(receiving.connection, receiving.settings))
+  await bench.connectClients(server)
+  const runs = await bench.runAll()
+  const {earlyEnd, agents} = bench
+  // Each group is a thread of this process, or an agent.
+  const localThreads = bench.groups.length - agents.length
 
-    const result: BenchmarkResult = {
-      format: 'nats-bench/1',
-      id: bench.id,
-      started,
-      command,
-      plan: maskHeaders(withDedupWindow(plan, setup)),
-      environment: describeEnvironment(version, localThreads),
-      server: bench.firstClientServer ?? server,
-      receiver,
-      timed: kinds[plan.kind].timingDescription,
-      stream: setup.stream,
-      leader: setup.leader,
-      loss_measured: isLossMeasured({plan, runs}),
-      runs,
-      rate: toSpread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
-      warnings: listWarnings(plan, runs, agents),
-      incomplete: isIncomplete(plan, earlyEnd) || bench.hasLostAgent || undefined,
-      agents: env.agents && agents,
-    }
-    const failure = findFailure(result, earlyEnd)
-    if (failure) failure.hint ??= hintIfStreamWasFull?.(runs)
-    return {result, failure}
-  } finally {
-    await bench.close()
+  const result: BenchmarkResult = {
+    format: 'nats-bench/1',
+    id: bench.id,
+    started,
+    command,
+    plan: maskHeaders(withDedupWindow(plan, setup)),
+    environment: describeEnvironment(version, localThreads),
+    server: bench.firstClientServer ?? server,
+    receiver,
+    timed: kinds[plan.kind].timingDescription,
+    stream: setup.stream,
+    leader: setup.leader,
+    loss_measured: isLossMeasured({plan, runs}),
+    runs,
+    rate: toSpread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
+    warnings: listWarnings(plan, runs, agents),
+    incomplete: isIncomplete(plan, earlyEnd) || bench.hasLostAgent || undefined,
+    agents: env.agents && agents,
   }
+  const failure = findFailure(result, earlyEnd)
+  if (failure) failure.hint ??= hintIfStreamWasFull?.(runs)
+  return {result, failure}
 }
 
 /**
@@ -461,7 +457,7 @@ class RunningBenchmark {
     return (await waitAtMost(left, finished).catch(() => false)) ?? false
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.groups.map((group) => group.close()))
     const closing = this.setup.close?.()
     if (closing && !(await this.finishesInTime(closing))) {

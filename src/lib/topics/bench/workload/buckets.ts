@@ -252,5 +252,5 @@ const createSource = ({size, randomPayload}: WorkloadOptions['plan']): UploadSou
       yield block
     }
   },
-  close: async () => {},
+  [Symbol.asyncDispose]: async () => {},
 })

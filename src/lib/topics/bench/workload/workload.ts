@@ -75,12 +75,8 @@ const CHECK_INTERVAL_MS = 50
 
 /** Waits for `work`, and calls `check` regularly until then. */
 export async function withPeriodicCheck(check: () => void, work: Promise<unknown>): Promise<void> {
-  const timer = setCheckInterval(check, CHECK_INTERVAL_MS)
-  try {
-    await work
-  } finally {
-    clearInterval(timer)
-  }
+  using _timer = setCheckInterval(check, CHECK_INTERVAL_MS)
+  await work
 }
 
 /**

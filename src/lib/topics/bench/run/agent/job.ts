@@ -220,23 +220,19 @@ export class AgentJob {
     const sendProgress = () =>
       this.send({say: 'progress', messages: members.map(({client}) => counters[client]!)})
 
-    const timer = setInterval(sendProgress, PROGRESS_MS)
-    try {
-      const time = {start, duration: getRunDuration(plan, number)}
-      const reports = await Promise.all(groups.map((group) => group.run(time)))
-      const clients = reports.flatMap((report) => report.clients)
-      if (number !== WARM_UP) {
-        this.finishedMessages += clients.reduce((sum, {messages}) => sum + messages, 0)
-      }
-      const server = reports.find((report) => report.server)?.server
-      this.running = undefined
-
-      const load = worstLoad(reports.map((report) => report.load))
-      const latencies = mergeIntervals(reports.flatMap((report) => report.latencies ?? []))
-      this.send({say: 'report', report: {clients, load, latencies, server}, late})
-    } finally {
-      clearInterval(timer)
+    using _timer = setInterval(sendProgress, PROGRESS_MS)
+    const time = {start, duration: getRunDuration(plan, number)}
+    const reports = await Promise.all(groups.map((group) => group.run(time)))
+    const clients = reports.flatMap((report) => report.clients)
+    if (number !== WARM_UP) {
+      this.finishedMessages += clients.reduce((sum, {messages}) => sum + messages, 0)
     }
+    const server = reports.find((report) => report.server)?.server
+    this.running = undefined
+
+    const load = worstLoad(reports.map((report) => report.load))
+    const latencies = mergeIntervals(reports.flatMap((report) => report.latencies ?? []))
+    this.send({say: 'report', report: {clients, load, latencies, server}, late})
   }
 
   /** @param why undefined if the coordinator has closed the job */
