@@ -326,10 +326,7 @@ function forDisplay(text: string): string {
 
 /** Returns a promise that only `fail` rejects. An early rejection is not reported as unhandled. */
 export function deferredRejection(): {failed: Promise<never>; fail: (thrown: unknown) => void} {
-  let fail: (thrown: unknown) => void = () => {}
-  const failed = new Promise<never>((_, reject) => {
-    fail = reject
-  })
+  const {promise: failed, reject: fail} = Promise.withResolvers<never>()
   failed.catch(() => {})
   return {failed, fail}
 }

@@ -96,10 +96,8 @@ export async function untilAborted<T>(
     return undefined
   }
 
-  let stop = () => {}
-  const aborted = new Promise<undefined>((resolve) => {
-    stop = () => resolve(undefined)
-  })
+  const {promise: aborted, resolve} = Promise.withResolvers<undefined>()
+  const stop = () => resolve(undefined)
   signal.addEventListener('abort', stop)
   return await Promise.race([work, aborted]).finally(() =>
     signal.removeEventListener('abort', stop),

@@ -94,12 +94,9 @@ export async function whileConnected(
   const closed = () =>
     fail(new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}))
   const stopWatching = watchConnection(connection, {...events, closed})
-  const runCheck = async () => check?.()
-  const timer = check && setCheckInterval(() => runCheck().catch(fail), 250)
-  let end = () => {}
-  const interrupted = new Promise<void>((resolve) => {
-    end = resolve
-  })
+  const timer = check && setCheckInterval(() => Promise.try(check).catch(fail), 250)
+  const {promise: interrupted, resolve} = Promise.withResolvers<void>()
+  const end = () => resolve()
   if (interrupt?.aborted) end()
   interrupt?.addEventListener('abort', end)
 

@@ -136,15 +136,13 @@ export class Interruption {
   /** These three begin the phases grace, forced and expired. */
   private readonly graceController = new AbortController()
   private rejectForced?: (error: Error) => void
-  private resolveExpired!: (exitCode: number) => void
+  private readonly expiry = Promise.withResolvers<number>()
 
   /**
    * Resolves with the exit code when the time after a signal is up. The command must then end,
    * whatever it still waits for.
    */
-  readonly expired = new Promise<number>((resolve) => {
-    this.resolveExpired = resolve
-  })
+  readonly expired = this.expiry.promise
   /** Whether SIGINT has arrived, also if it was forwarded. */
   gotSigint = false
   /** How long (ms) the command may take to finish after a signal. A command can raise it. */
@@ -226,7 +224,7 @@ export class Interruption {
     const forceEnd = () => {
       this.fail(interrupted)
       const timeLeft = Math.max(0, firstSignalAt + GRACE_MS - performance.now()) + CLOSE_MS
-      setTimeout(this.resolveExpired, timeLeft, interrupted.exitCode).unref()
+      setTimeout(this.expiry.resolve, timeLeft, interrupted.exitCode).unref()
     }
 
     if (!this.finishesByItself) {
@@ -264,7 +262,7 @@ export class Interruption {
   dropExtraGrace(): void {
     this.grace = GRACE_MS
     const {aborted, reason} = this.graceController.signal
-    if (aborted) setTimeout(this.resolveExpired, GRACE_MS, reason.exitCode).unref()
+    if (aborted) setTimeout(this.expiry.resolve, GRACE_MS, reason.exitCode).unref()
   }
 
   /** The error for work that a signal has left incomplete, also with --drain-timeout. */

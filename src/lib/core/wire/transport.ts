@@ -97,15 +97,10 @@ export class Transport implements NatsTransport {
   private hasReadFailed = false
 
   // `closed` waits for both of these promises.
-  private resolveClosed!: (error?: Error) => void
-  private readonly whenClosed = new Promise<Error | undefined>((resolve) => {
-    this.resolveClosed = resolve
-  })
+  private readonly whenClosed = Promise.withResolvers<Error | undefined>()
+  private readonly whenEstablished = Promise.withResolvers<void>()
   /** To be called when the server has accepted the login. */
-  markEstablished!: () => void
-  private readonly whenEstablished = new Promise<void>((resolve) => {
-    this.markEstablished = resolve
-  })
+  readonly markEstablished = this.whenEstablished.resolve
 
   connect(_address: unknown, options: ConnectionOptions): Promise<void> {
     this.owner = (options as {owner?: TransportOwner}).owner!
@@ -165,7 +160,7 @@ export class Transport implements NatsTransport {
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     this.isReading = true
     for (const chunk of this.earlyChunks.splice(0)) this.passToOwner(chunk)
-    await this.whenClosed
+    await this.whenClosed.promise
   }
 
   send(frame: Uint8Array): void {
@@ -186,7 +181,7 @@ export class Transport implements NatsTransport {
    * attempt whose login has failed.
    */
   closed(): Promise<Error | undefined> {
-    return this.whenEstablished.then(() => this.whenClosed)
+    return this.whenEstablished.promise.then(() => this.whenClosed.promise)
   }
 
   async close(error?: Error): Promise<void> {
@@ -464,7 +459,7 @@ export class Transport implements NatsTransport {
     if (this.stage !== 'login') return
 
     this.owner.closed(error)
-    this.resolveClosed(error)
+    this.whenClosed.resolve(error)
   }
 }
 

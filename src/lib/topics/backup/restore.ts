@@ -179,7 +179,7 @@ async function finishRestore(
   const {polled, stopPolling} = pollStream(api, upload, plan)
   try {
     upload.sendEnd()
-    const ended = Promise.race([polled, upload.concluded, upload.failed])
+    const ended = Promise.race([polled, upload.concluded.promise, upload.failed])
     const polledInfo = await explainIfLate(
       api.connection,
       'the server has not finished the restore',
@@ -213,10 +213,7 @@ async function finishRestore(
 function pollStream(api: JetStreamApi, upload: Upload, plan: RestorePlan) {
   const {config, state} = plan.backup
   let missed = 0
-  let resolvePolled!: (info: StreamInfo) => void
-  const polled = new Promise<StreamInfo>((resolve) => {
-    resolvePolled = resolve
-  })
+  const {promise: polled, resolve: resolvePolled} = Promise.withResolvers<StreamInfo>()
 
   const timer = setInterval(async () => {
     try {

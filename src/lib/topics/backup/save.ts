@@ -334,10 +334,7 @@ function watchLeader(api: JetStreamApi, stream: string, fail: (error: Error) => 
 function startDownload({connection, timeout}: JetStreamApi, file: number, hooks: SaveHooks) {
   const meter = new ArchiveMeter()
   const {failed, fail: reject} = deferredRejection()
-  let resolveComplete = () => {}
-  const complete = new Promise<void>((resolve) => {
-    resolveComplete = resolve
-  })
+  const {promise: complete, resolve: resolveComplete} = Promise.withResolvers<void>()
   let chunks = 0
   let isStopped = false
   const wait = new ResponseWait(connection)

@@ -119,7 +119,7 @@ async function removeStream(
       upload.sendEnd()
     }
 
-    await new ResponseWait(api.connection).within(timeout, upload.concluded)
+    await new ResponseWait(api.connection).within(timeout, upload.concluded.promise)
     // A server may be about to create the stream.
     if (!exists) await delay(PAUSE_MS)
   }

@@ -93,7 +93,7 @@ export class Upload {
   /** Rejects `failed`. It does not stop the sending. */
   readonly fail: (thrown: unknown) => void
   /** Resolves when there is a verdict. */
-  readonly concluded: Promise<void>
+  readonly concluded = Promise.withResolvers<void>()
   /** The first verdict; undefined until there is one. */
   verdict: UploadVerdict | undefined
   isEndSent = false
@@ -110,7 +110,6 @@ export class Upload {
   private readonly unwatch: () => void
   private isStopped = false
   private cancelTimeout = () => {}
-  private resolveConcluded = () => {}
 
   constructor({connection, timeout}: JetStreamApi, subject: string) {
     this.connection = connection
@@ -123,9 +122,6 @@ export class Upload {
     const {failed, fail} = deferredRejection()
     this.failed = failed
     this.fail = fail
-    this.concluded = new Promise((resolve) => {
-      this.resolveConcluded = resolve
-    })
 
     this.subscription = connection.subscribe(this.inbox, {callback: this.receive.bind(this)})
     this.unwatch = this.watchConnection()
@@ -241,7 +237,7 @@ export class Upload {
 
   private conclude(verdict: UploadVerdict): void {
     this.verdict ??= verdict
-    this.resolveConcluded()
+    this.concluded.resolve()
     if (verdict instanceof Error) this.fail(verdict)
     if (verdict === 'gone' && !this.isEndSent) {
       this.fail(new CliError('the server aborted the restore'))

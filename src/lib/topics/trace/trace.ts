@@ -95,7 +95,7 @@ class TracedMessage {
   private readonly nc: NatsConnection
   private readonly options: WaitOptions
   private readonly hops: Hop[] = []
-  private endWait = () => {}
+  private readonly ended = Promise.withResolvers<void>()
   private cancelTimer = () => {}
 
   constructor(nc: NatsConnection, reportSubject: string, options: WaitOptions) {
@@ -106,11 +106,8 @@ class TracedMessage {
 
   /** Waits until the route is complete, or the time is up. Call it after publishing. */
   async waitForHops(refusal: Promise<never>): Promise<Hop[]> {
-    const ended = new Promise<void>((resolve) => {
-      this.endWait = resolve
-    })
     this.endWaitAfter(this.options.timeout)
-    await Promise.race([ended, refusal]).finally(() => this.cancelTimer())
+    await Promise.race([this.ended.promise, refusal]).finally(() => this.cancelTimer())
     return this.hops
   }
 
@@ -120,12 +117,12 @@ class TracedMessage {
     const {timeout, isProbe} = this.options
     const elapsed = performance.now() - this.started
     const silence = isProbe ? Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * elapsed) : timeout
-    if (isComplete(this.hops)) this.endWait()
+    if (isComplete(this.hops)) this.ended.resolve()
     else this.endWaitAfter(Math.max(1, Math.min(silence, timeout - elapsed)))
   }
 
   private endWaitAfter(ms: number): void {
-    this.cancelTimer = new ResponseWait(this.nc).after(ms, this.endWait)
+    this.cancelTimer = new ResponseWait(this.nc).after(ms, this.ended.resolve)
   }
 }
 

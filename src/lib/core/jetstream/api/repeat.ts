@@ -32,8 +32,7 @@ class RepeatedRequest {
   private readonly connection: NatsConnection
   private readonly send: Send
   private readonly isRequestLost: (() => Promise<boolean>) | undefined
-  private resolve: (response: Msg) => void = () => {}
-  private reject: (error: unknown) => void = () => {}
+  private readonly response = Promise.withResolvers<Msg>()
   private cancelRepeat = () => {}
   private isOver = false
   private deadline = 0
@@ -53,12 +52,9 @@ class RepeatedRequest {
     this.deadline = performance.now() + timeout
     const timer = setInterval(() => this.checkConnection(), CONNECTION_CHECK_MS)
     try {
-      return await new Promise((resolve, reject) => {
-        this.resolve = resolve
-        this.reject = reject
-        // The first request is sent even without time left, because only its timeout ends the wait.
-        this.attempt(timeout)
-      })
+      // The first request is sent even without time left, because only its timeout ends the wait.
+      this.attempt(timeout)
+      return await this.response.promise
     } finally {
       this.isOver = true
       this.cancelRepeat()
@@ -69,10 +65,10 @@ class RepeatedRequest {
   private attempt(timeout: number): void {
     const {generation} = this
     this.lastSentAt = performance.now()
-    this.send(timeout).then(this.resolve, (error) => {
+    this.send(timeout).then(this.response.resolve, (error) => {
       // If the connection has changed, an attempt for the new one replaces this one.
       this.checkConnection()
-      if (generation === this.generation) this.reject(error)
+      if (generation === this.generation) this.response.reject(error)
     })
     this.scheduleRepeat(REPEAT_MS)
   }

@@ -89,20 +89,12 @@ async function requestAck(
 ): Promise<PublishOutcome> {
   const {connection, timeout} = api
   const started = performance.now()
-  let stopWatching = () => {}
 
   // nats.js keeps waiting for the response after the connection is lost.
-  const lost = new Promise<never>((_, reject) => {
-    const fail = () =>
-      reject(
-        new UnknownOutcomeError(
-          'the connection broke before the acknowledgement',
-          ExitCode.Unreachable,
-          hint,
-        ),
-      )
-    stopWatching = watchConnection(connection, {lost: fail, closed: fail})
-  })
+  const {promise: lost, reject} = Promise.withResolvers<never>()
+  const problem = 'the connection broke before the acknowledgement'
+  const fail = () => reject(new UnknownOutcomeError(problem, ExitCode.Unreachable, hint))
+  const stopWatching = watchConnection(connection, {lost: fail, closed: fail})
 
   const {subject, data} = message
   const responses: PublishOutcome[] = []

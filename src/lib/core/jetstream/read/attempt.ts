@@ -118,7 +118,7 @@ export class Attempt implements OrderedReader {
   private readonly start: Start
   private readonly consumer: OrderedConsumer
   private readonly ended = new AbortController()
-  private resolveOutcome: (outcome: Outcome) => void = () => {}
+  private readonly outcome = Promise.withResolvers<Outcome>()
   /** Whether the consumer was created and started. It stays true after the end. */
   hasOpened = false
   private isAskingLeader = false
@@ -159,10 +159,6 @@ export class Attempt implements OrderedReader {
 
   async run(): Promise<Outcome> {
     const {api, session} = this
-    const outcome = new Promise<Outcome>((resolve) => {
-      this.resolveOutcome = resolve
-    })
-
     const disconnected = () => this.onLost('the connection was lost', ExitCode.Unreachable)
     using cleanup = new DisposableStack()
     cleanup.defer(watchConnection(api.connection, {lost: disconnected, renewed: disconnected}))
@@ -179,7 +175,7 @@ export class Attempt implements OrderedReader {
       this.end({kind: isTemporary ? 'lost' : 'failed', error})
     })
 
-    return await outcome
+    return await this.outcome.promise
   }
 
   private async open(): Promise<void> {
@@ -262,7 +258,7 @@ export class Attempt implements OrderedReader {
   private end(outcome: Outcome): void {
     this.ended.abort()
     this.consumer.stop()
-    this.resolveOutcome(outcome)
+    this.outcome.resolve(outcome)
   }
 
   /** No other method of an attempt advances the position of the session. */

@@ -153,7 +153,7 @@ class Batch implements Listener {
   /** Whether the server's number of pending messages includes the message that carries it. */
   private readonly pendingIncludesOwn: boolean
   private readonly failure = deferredRejection()
-  private resolveEnded = () => {}
+  private readonly ended = Promise.withResolvers<void>()
   /** The first outcome counts. Frames that arrive after it are ignored. */
   private outcome: Outcome | undefined
   /** Each response must name this sequence as the one before it. Otherwise a message was lost. */
@@ -179,9 +179,6 @@ class Batch implements Listener {
     const subject = `${api.prefix}.DIRECT.GET.${stream}`
     const reply = `${createInbox(inboxPrefix(connection))}.1`
     const subscription = tapSubscription(connection, reply, this)
-    const ended = new Promise<void>((resolve) => {
-      this.resolveEnded = resolve
-    })
 
     // `multi_last` is always sent with a batch size, even if only its first response arrives.
     const asksForOne = this.getsOneResponse && !('lastPerSubject' in this.slice.start)
@@ -191,7 +188,7 @@ class Batch implements Listener {
     connection.publish(subject, toJson({...queryAfter(position, this.slice), ...size}), {reply})
 
     try {
-      await whileConnected(connection, Promise.race([ended, this.failure.failed]), {
+      await whileConnected(connection, Promise.race([this.ended.promise, this.failure.failed]), {
         interrupt: signal,
         check: () => this.endIfResponseIsLate(),
         lost: () => this.endIncomplete('the connection was lost', ExitCode.Unreachable),
@@ -253,7 +250,7 @@ class Batch implements Listener {
 
   private end(outcome: Outcome): void {
     this.outcome ??= outcome
-    this.resolveEnded()
+    this.ended.resolve()
   }
 }
 

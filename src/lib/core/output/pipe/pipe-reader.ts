@@ -21,10 +21,9 @@ export class PipeReaderWatcher {
   private readonly exitController = new AbortController()
 
   constructor(fd: 1 | 2 = 1) {
-    let exited = () => {}
-    this.gone = new Promise((_, reject) => {
-      exited = () => reject(new OutputClosed())
-    })
+    const {promise, reject} = Promise.withResolvers<never>()
+    const exited = () => reject(new OutputClosed())
+    this.gone = promise
     this.gone.catch((closed) => this.exitController.abort(closed))
     // Many calls of `stays` can listen at a time. Node warns about more than ten listeners.
     setMaxListeners(0, this.exitController.signal)
