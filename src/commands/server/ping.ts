@@ -132,8 +132,7 @@ type Pinged = {
 function addRound(pingedById: Map<string, Pinged>, answers: ServerResponse[]): void {
   for (const {server, rtt} of answers) {
     const {name, id, cluster} = server
-    const pinged = pingedById.get(id) ?? {name, id, cluster, sent: 0, rtts: []}
-    pingedById.set(id, pinged)
+    const pinged = pingedById.getOrInsert(id, {name, id, cluster, sent: 0, rtts: []})
     pinged.rtts.push(rtt)
   }
   for (const pinged of pingedById.values()) pinged.sent++

@@ -102,11 +102,8 @@ const createRow = (account: string, name_tag: string, json?: boolean): RowWithDe
 
 async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, json}: Options) {
   const accounts = new Map<string, RowWithDetails>()
-  const ensureRow = (account: string, name_tag = '') => {
-    const row = accounts.get(account) ?? createRow(account, name_tag, json)
-    accounts.set(account, row)
-    return row
-  }
+  const ensureRow = (account: string, name_tag = '') =>
+    accounts.getOrInsertComputed(account, () => createRow(account, name_tag, json))
 
   // ACCOUNTZ comes first, because it can switch the command to the system account. CONNZ then lists
   // the connections of all accounts, instead of those of the user's account.

@@ -45,8 +45,7 @@ export class ConnectionPool {
     }
 
     const serverKey = JSON.stringify(settings.server)
-    const server = this.servers.get(serverKey) ?? settings.server
-    this.servers.set(serverKey, server)
+    const server = this.servers.getOrInsert(serverKey, settings.server)
     const pooled: Pooled = {
       events,
       connection: openConnection(

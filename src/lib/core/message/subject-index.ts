@@ -9,9 +9,7 @@ export class SubjectIndex<T> {
   add(pattern: string, value: T): void {
     let node: SubjectIndex<T> = this
     for (const token of pattern.split('.')) {
-      const child = node.children.get(token) ?? new SubjectIndex<T>()
-      node.children.set(token, child)
-      node = child
+      node = node.children.getOrInsertComputed(token, () => new SubjectIndex<T>())
     }
     node.values.push(value)
   }

@@ -129,9 +129,7 @@ export class Archive implements Servers {
   }
 
   private addAtLocation(location: string, entry: Entry): void {
-    const siblings = this.entriesByLocation.get(location)
-    if (siblings) siblings.push(entry)
-    else this.entriesByLocation.set(location, [entry])
+    this.entriesByLocation.getOrInsert(location, []).push(entry)
   }
 
   /**

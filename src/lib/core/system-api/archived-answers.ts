@@ -94,8 +94,7 @@ export async function* mergeArchivedConnections(
   const servers = new Map<string, ServerConnections>()
   const add = ({server, data}: ServerResponse, account?: string) => {
     const key = server.id || server.name
-    const known = servers.get(key) ?? {server, data, connections: new Map()}
-    servers.set(key, known)
+    const known = servers.getOrInsert(key, {server, data, connections: new Map()})
 
     for (const connection of readConnections(data)) {
       const cid = fitToModel(connection.cid, 0 as Integer)

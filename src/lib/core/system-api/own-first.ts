@@ -54,9 +54,8 @@ export class OwnFirstServers implements Servers {
   }
 
   private serversFor(connection: NatsConnection): LiveServers {
-    const servers =
-      this.serversByConnection.get(connection) ?? LiveServers.forCommand(connection, this.timeout)
-    this.serversByConnection.set(connection, servers)
-    return servers
+    return this.serversByConnection.getOrInsertComputed(connection, () =>
+      LiveServers.forCommand(connection, this.timeout),
+    )
   }
 }

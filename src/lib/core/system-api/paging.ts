@@ -98,8 +98,7 @@ export function createRepeatFilter({kind}: ServerQuestion) {
     const entries = list && answer.data[list]
     if (!idField || !Array.isArray(entries)) return answer
 
-    const seen = seenByServer.get(answer.server.id) ?? new Set()
-    seenByServer.set(answer.server.id, seen)
+    const seen = seenByServer.getOrInsert(answer.server.id, new Set())
     const fresh = entries.filter((entry) => !seen.has(entry?.[idField]))
     for (const entry of fresh) seen.add(entry?.[idField])
     const repeated = entries.length - fresh.length

@@ -58,7 +58,7 @@ export async function findOmissions(
     ...durable.filter((info) => !isNewerThanBackup(info)).map(({name}) => name),
     ...(listing?.missing ?? []),
   ]
-  const missing = [...new Set(names)].filter((name) => !saved.has(name)).sort()
+  const missing = [...new Set(names).difference(saved)].sort()
   return {missing: missing.length > 0 ? missing : undefined, redelivering: []}
 }
 

@@ -22,8 +22,7 @@ export const formatRate = (rate: number | undefined): string =>
 export function trackRates(): (name: string, count: Integer) => number | undefined {
   const known = new Map<string, ReturnType<typeof growth>>()
   return (name, count) => {
-    const grown = known.get(name) ?? growth()
-    known.set(name, grown)
+    const grown = known.getOrInsertComputed(name, growth)
     return grown(count)
   }
 }

@@ -56,7 +56,7 @@ export async function addProblems(
   })
 
   const notices = shortList(warnings).map(toWarning)
-  if ([...progressProblemsByStream.values()].some((problems) => problems.length > 0)) {
+  if (progressProblemsByStream.values().some((problems) => problems.length > 0)) {
     notices.push({text: 'Run `nats lint` to see what to do.'})
   }
   return {consumers, notices}

@@ -146,9 +146,10 @@ const getters = new WeakMap<Bucket, Getter>()
 
 function getEntry(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
   const {api, stream, leaderInfo: info} = bucket
-  const getter =
-    getters.get(bucket) ?? new Getter({api, stream, state: info && toStreamSummary(info)})
-  getters.set(bucket, getter)
+  const getter = getters.getOrInsertComputed(
+    bucket,
+    () => new Getter({api, stream, state: info && toStreamSummary(info)}),
+  )
   return awaitEntry(bucket, getter.get(query))
 }
 

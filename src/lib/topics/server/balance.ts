@@ -53,8 +53,7 @@ export async function readLoadsAndPlan({servers, nc, criteria}: Balancing, elaps
   const question = {kind: 'CONNZ', options: {acc, filter_subject}, select: {cluster}} as const
 
   const {faults} = await servers.ask(question, ({server, data}) => {
-    const load = loads.get(server.id) ?? {server, count: 0, closable: []}
-    loads.set(server.id, load)
+    const load = loads.getOrInsert(server.id, {server, count: 0, closable: []})
     for (const {cid, kind, ...times} of fitToModel(data.connections, [CONNECTION])) {
       if (!kinds.includes(kind) || (server.id === server_id && cid === client_id)) continue
       load.count++

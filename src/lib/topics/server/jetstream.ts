@@ -175,10 +175,9 @@ function addLeaders(countsById: Map<string, LeaderCount>, server: ServerInfo, da
   const isLed = (group: {cluster: typeof GROUP}) =>
     group.cluster.name === '' || group.cluster.leader === name
 
-  const count = countsById.get(id) ?? {server: name, cluster, streams: 0, consumers: 0}
+  const count = countsById.getOrInsert(id, {server: name, cluster, streams: 0, consumers: 0})
   count.streams += streams.filter(isLed).length
   count.consumers += streams.flatMap(({consumer_detail}) => consumer_detail).filter(isLed).length
-  countsById.set(id, count)
 }
 
 /** Counts a server for its meta group. The leader's view of the group replaces any earlier one. */

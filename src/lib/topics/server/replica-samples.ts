@@ -56,7 +56,7 @@ export async function sampleReplicas(servers: Servers, options: Options): Promis
     const later = await readSamples(servers, read, answered.size)
     if (faults.length === 0) laterFaults = later.faults
     // An incomplete round does not show which streams and consumers were deleted.
-    const lacksServer = [...answered].some((name) => !later.answered.has(name))
+    const lacksServer = !answered.isSubsetOf(later.answered)
     if (laterFaults.length > 0 || lacksServer) break
 
     for (const [key, history] of suspects) {

@@ -236,8 +236,7 @@ export class RequestCounts {
 
   add({account, request}: ApiRequest, now = performance.now()): void {
     const slot = Math.floor(now / this.slotMs)
-    const counts = this.countsBySlot.get(slot) ?? new Map<string, number>()
-    this.countsBySlot.set(slot, counts)
+    const counts = this.countsBySlot.getOrInsert(slot, new Map())
     const key = `${account} ${request}`
     counts.set(key, (counts.get(key) ?? 0) + 1)
   }

@@ -74,7 +74,7 @@ export class StreamDump extends StdoutWriter {
 /** The format of the Go client: absent headers are null, the body is base64. */
 export function encodeDump({subject, reply = '', headers, data}: Message): string {
   const values = new Map<string, string[]>()
-  for (const [name, value] of headers ?? []) values.set(name, [...(values.get(name) ?? []), value])
+  for (const [name, value] of headers ?? []) values.getOrInsert(name, []).push(value)
   return JSON.stringify({
     Subject: subject,
     Reply: reply,

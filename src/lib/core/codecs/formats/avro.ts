@@ -46,9 +46,7 @@ export function openAvroTypes(path: string, options: {otherFiles: string[]}): Co
 
   function withType(name: string): Codec | undefined {
     if (!names.some((known) => known === name || known.endsWith(`.${name}`))) return undefined
-    const codec = opened.get(name) ?? openAvro(path, name, options)
-    opened.set(name, codec)
-    return codec
+    return opened.getOrInsertComputed(name, () => openAvro(path, name, options))
   }
   return {...schemalessAvro, withType}
 }

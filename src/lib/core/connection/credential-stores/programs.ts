@@ -50,10 +50,9 @@ const profiles = new WeakMap<Setting, Promise<Profile>>()
 /** @param setting `nsc://OPERATOR/ACCOUNT/USER`; the scheme is optional */
 function loadProfileOnce(where: string, setting: Setting): Promise<Profile> {
   const {value} = setting
-  const profile =
-    profiles.get(setting) ?? loadProfile(where, value.includes('://') ? value : `nsc://${value}`)
-  profiles.set(setting, profile)
-  return profile
+  return profiles.getOrInsertComputed(setting, () =>
+    loadProfile(where, value.includes('://') ? value : `nsc://${value}`),
+  )
 }
 
 async function loadProfile(where: string, url: string): Promise<Profile> {

@@ -404,8 +404,10 @@ const permissionsBySettings = new WeakMap<Settings, Permissions>()
 
 export function createApi(connection: NatsConnection, settings: Settings): JetStreamApi {
   const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
-  const permissions = permissionsBySettings.get(settings) ?? new Permissions(settings)
-  permissionsBySettings.set(settings, permissions)
+  const permissions = permissionsBySettings.getOrInsertComputed(
+    settings,
+    () => new Permissions(settings),
+  )
   return new JetStreamApi(connection, {
     domain: domain?.value,
     prefix: prefix?.value,

@@ -31,7 +31,7 @@ export function planBalance(members: BalanceMember[]): LeaderPlan[] {
   for (const {name, cluster} of members) {
     if (!cluster?.name || !cluster.leader) continue
     const member = {name, leader: cluster.leader, peers: listFollowers(cluster)}
-    clusters.set(cluster.name, [...(clusters.get(cluster.name) ?? []), member])
+    clusters.getOrInsert(cluster.name, []).push(member)
   }
   return [...clusters].map(([cluster, list]) => planCluster(cluster, list))
 }

@@ -91,9 +91,7 @@ export function createNoAckLookup(api: JetStreamApi): (reply: string) => Promise
         ({config}) => config.ack_policy === 'none' || config.ack_policy === 'flow_control',
         () => false,
       )
-    const answer = answers.get(key) ?? ask()
-    answers.set(key, answer)
-    return answer
+    return answers.getOrInsertComputed(key, ask)
   }
 }
 

@@ -71,14 +71,13 @@ export function estimatePublication(
 
     const destinations = copiedBy ? routes.findFrom(copiedBy, published) : routes.find(published)
     for (const {stream, subject, addedBytes, isCertain} of destinations) {
-      const arrival = arrivals.get(stream) ?? {added: [], isCertain: true}
+      const arrival = arrivals.getOrInsert(stream, {added: [], isCertain: true})
       arrival.added.push({
         subject,
         messages,
         size: size + addedBytes + estimateUnknownBytes(stream.config, subject),
       })
       arrival.isCertain &&= isCertain
-      arrivals.set(stream, arrival)
     }
   }
 
@@ -111,12 +110,11 @@ export function storedSize({storage}: StreamConfig, subject: string, size: numbe
 function sumBySubject(config: StreamConfig, publications: Publication[]) {
   const amounts = new Map<string, Amount & {largest: number}>()
   for (const {subject, messages, size} of publications) {
-    const amount = amounts.get(subject) ?? {messages: 0, bytes: 0, largest: 0}
+    const amount = amounts.getOrInsert(subject, {messages: 0, bytes: 0, largest: 0})
     const stored = storedSize(config, subject, size)
     amount.messages += messages
     amount.bytes += messages * stored
     amount.largest = Math.max(amount.largest, stored)
-    amounts.set(subject, amount)
   }
   return amounts
 }

@@ -78,9 +78,7 @@ export class Routes {
       }
 
       for (const source of listLocalSources(stream.config)) {
-        const copiers = this.copiersByOrigin.get(source.name) ?? []
-        copiers.push({stream, source})
-        this.copiersByOrigin.set(source.name, copiers)
+        this.copiersByOrigin.getOrInsert(source.name, []).push({stream, source})
       }
     }
   }

@@ -54,11 +54,9 @@ export function getIntendedStream(
   const domain = readDomain(api.prefix) ?? localDomain
   if (domain === undefined) return undefined
 
-  const streams = byCommand.get(api.permissions) ?? new Map<string, IntendedStream>()
+  const streams = byCommand.getOrInsert(api.permissions, new Map())
   const key = `${api.prefix} ${wasFoundThroughApi}`
-  const stream = streams.get(key) ?? new IntendedStream(api, domain, wasFoundThroughApi)
-  byCommand.set(api.permissions, streams.set(key, stream))
-  return stream
+  return streams.getOrInsertComputed(key, () => new IntendedStream(api, domain, wasFoundThroughApi))
 }
 
 /** Chooses among the responses to a message, and warns of other streams that store it. */
@@ -205,9 +203,7 @@ export class IntendedStream {
    */
   private getOrStartSurvey(subject: string): Survey | Promise<unknown> {
     const filter = subject.replace(/^((\$O\.)?[^.]+)\..+/, '$1.>')
-    const survey = this.surveys.get(filter) ?? this.readSurvey(filter)
-    this.surveys.set(filter, survey)
-    return survey
+    return this.surveys.getOrInsertComputed(filter, () => this.readSurvey(filter))
   }
 
   private async readSurvey(filter: string): Promise<void> {

@@ -80,14 +80,12 @@ export class LeafGetter {
     this.stream = stream
     this.state = state
 
-    const streams = sharedByCommand.get(api.permissions) ?? new Map<string, SharedByGetters>()
-    const key = `${api.prefix}.${stream}`
-    this.shared = streams.get(key) ?? {
+    const streams = sharedByCommand.getOrInsert(api.permissions, new Map())
+    this.shared = streams.getOrInsertComputed(`${api.prefix}.${stream}`, () => ({
       needlessConsumers: 0,
       hasConsumerFailed: false,
       oneAtATime: createLimiter(1),
-    }
-    sharedByCommand.set(api.permissions, streams.set(key, this.shared))
+    }))
   }
 
   /** Like `getDirect`. */

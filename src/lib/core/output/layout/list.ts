@@ -103,7 +103,7 @@ function fitWidths(
     if (widths.has(main)) widths.set(main, reservedForMain)
 
     const gaps = (widths.size - 1) * COLUMN_GAP
-    let spare = room - gaps - [...widths.values()].reduce((sum, width) => sum + width, 0)
+    let spare = room - gaps - widths.values().reduce((sum, width) => sum + width, 0)
     for (const column of shorten) {
       const width = widths.get(column)
       if (width === undefined || spare >= 0) continue

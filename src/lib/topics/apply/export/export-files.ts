@@ -91,8 +91,7 @@ export function splitIntoFiles(found: StoredAsset[]): Map<string, StoredAsset[]>
       .subarray(0, MAX_NAME_BYTES)
       .toString()
       .replace(/\ufffd$/, '')}.yaml`
-    const file = files.get(fileKey(name)) ?? {name, streams: []}
-    files.set(fileKey(name), file)
+    const file = files.getOrInsert(fileKey(name), {name, streams: []})
     file.streams.push(stored)
   }
   return new Map([...files.values()].map(({name, streams}) => [name, streams]))

@@ -103,7 +103,7 @@ function checkTopLevel(
   const topLevel = new Map([...entries].filter(([key]) => !key.startsWith('x-')))
   if (
     topLevel.size > 0 &&
-    ![...topLevel.keys()].some((key) => streamKeys.includes(key) || findSimilarWord(key, known))
+    !topLevel.keys().some((key) => streamKeys.includes(key) || findSimilarWord(key, known))
   ) {
     document.addFault(
       root.at,

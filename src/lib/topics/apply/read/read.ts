@@ -265,8 +265,7 @@ function merge(all: LocatedDeclaration[]): Wanted {
   const wanted: Wanted = new Map()
   const defined = new Set(all.filter(({kind}) => kind !== 'addition').map(formatAssetTitle))
   for (const {stream, consumer, config, keys, ...protection} of all) {
-    const wantedStream: WantedStream = wanted.get(stream) ?? {consumers: new Map()}
-    wanted.set(stream, wantedStream)
+    const wantedStream = wanted.getOrInsert(stream, {consumers: new Map()})
     const {name: _, ...fields} = withoutPastPause(config)
     if (isObject(fields.metadata)) {
       // Only the server has the current record. The output of `stream info` has an old one.
@@ -281,10 +280,9 @@ function merge(all: LocatedDeclaration[]): Wanted {
       wantedStream.hasOnlyAdditions = hasOnlyAdditions
       if (keys) wantedStream.keys = new Map([...(wantedStream.keys ?? []), ...keys])
     } else {
-      const wantedConsumer: WantedEntry = wantedStream.consumers.get(consumer) ?? {
+      const wantedConsumer = wantedStream.consumers.getOrInsert(consumer, {
         config: {durable_name: consumer},
-      }
-      wantedStream.consumers.set(consumer, wantedConsumer)
+      })
       overrideProtection(wantedConsumer, protection)
       wantedConsumer.config = overrideFields(wantedConsumer.config, fields)
       wantedConsumer.hasOnlyAdditions = hasOnlyAdditions

@@ -29,11 +29,8 @@ export type Dialect = (fields: Fields) => Map<string, string>
 /** Creates a dialect that computes the names of each table of fields once. */
 export function createDialect(namesOf: (fields: Fields) => {[written: string]: string}): Dialect {
   const cache = new WeakMap<Fields, Map<string, string>>()
-  return (fields) => {
-    const names = cache.get(fields) ?? new Map(Object.entries(namesOf(fields)))
-    cache.set(fields, names)
-    return names
-  }
+  return (fields) =>
+    cache.getOrInsertComputed(fields, () => new Map(Object.entries(namesOf(fields))))
 }
 
 export type FileSource = {

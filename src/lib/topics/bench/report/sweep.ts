@@ -43,14 +43,13 @@ export function listSweeps(resultsByFile: BenchmarkResult[][]): Sweep[] {
       const {stage, values, job} = parseSweptName(name)
       values.set(JOB_FIELD, job)
 
-      const rowsByName = rowsByStage.get(stage) ?? new Map<string, SweepRow>()
+      const rowsByName = rowsByStage.getOrInsert(stage, new Map())
       const row = rowsByName.get(name) ?? {
         values,
         resultsByFile: resultsByFile.map(() => undefined),
       }
       row.resultsByFile[i] = result
       rowsByName.set(name, row)
-      rowsByStage.set(stage, rowsByName)
     }
   }
   return [...rowsByStage].map(([stage, rows]) => ({stage, rows: [...rows.values()]}))

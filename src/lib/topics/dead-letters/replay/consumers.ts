@@ -75,13 +75,12 @@ export function listOtherConsumers(copies: ReplayCopy[], consumers: Consumers): 
         const key = `${place.key} ${name}`
         if (gaveUpKeys.includes(key)) continue
 
-        const other = others.get(key) ?? {
+        const other = others.getOrInsert(key, {
           stream: place.stream.config.name,
           consumer: name,
           messages: 0,
-        }
+        })
         other.messages++
-        others.set(key, other)
       }
     }
   }

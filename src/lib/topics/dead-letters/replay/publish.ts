@@ -147,9 +147,9 @@ class Replay {
       ? describeError(result.stopped).message
       : 'stopped after another failure'
     for (const copy of this.waiting) result.unresolved.set(copy, {published: 'no', problem})
-    result.isHolding = [...result.unresolved.keys()].some(({originals}) =>
-      originals.some((original) => original.held || this.held.has(original)),
-    )
+    result.isHolding = result.unresolved
+      .keys()
+      .some(({originals}) => originals.some((original) => original.held || this.held.has(original)))
     return result
   }
 

@@ -61,7 +61,7 @@ const withoutEvidence = (object: string): ObjectProblem => ({object, evidence: '
 function byCluster(servers: ServerFacts[]): [cluster: string, servers: ServerFacts[]][] {
   const clusters = new Map<string, ServerFacts[]>()
   for (const server of servers) {
-    clusters.set(server.cluster, [...(clusters.get(server.cluster) ?? []), server])
+    clusters.getOrInsert(server.cluster, []).push(server)
   }
   clusters.delete('')
   return [...clusters]

@@ -50,8 +50,7 @@ export async function readChecks(
     const name = context && document.text(context, 'context')
     if (context && name === undefined) return undefined
 
-    const settings = settingsByContext.get(name) ?? findSettings(name)
-    settingsByContext.set(name, settings)
+    const settings = settingsByContext.getOrInsertComputed(name, () => findSettings(name))
     return settings.catch((error) => {
       if (!context || !(error instanceof CliError)) throw error
       document.addFault(context.at, error.message)

@@ -140,11 +140,8 @@ export async function runAll(
   results: CheckResult[] = [],
 ): Promise<CheckResult[]> {
   const targets = new Map<Settings, CheckTarget>()
-  const ensureTarget = (settings: Settings) => {
-    const target = targets.get(settings) ?? createTarget(settings, trace)
-    targets.set(settings, target)
-    return target
-  }
+  const ensureTarget = (settings: Settings) =>
+    targets.getOrInsertComputed(settings, () => createTarget(settings, trace))
 
   const runTask = async ([i, {name, check, prepared, settings}]: [number, Task]) => {
     results[i] = {name, ...(await runCheck(check, prepared, ensureTarget(settings)))}

@@ -22,7 +22,7 @@ function listDownServers(system: System): string[] {
   const metaMembers = [...system.meta.values()].flatMap(({peers}) => peers.map(({name}) => name))
   const silent = silentServers(system).map(({object}) => object)
   // The followers of a leader that has just failed may not list the members.
-  const areMembersKnown = [...system.meta.values()].every(({leader}) => leader)
+  const areMembersKnown = system.meta.values().every(({leader}) => leader)
   return areMembersKnown ? silent.filter((name) => metaMembers.includes(name)) : silent
 }
 

@@ -217,8 +217,7 @@ function buildMetaGroups(servers: ServerFacts[]): System['meta'] {
   const meta = new Map<string, RaftGroup>()
   for (const {name, jetstream} of servers) {
     if (!jetstream?.meta) continue
-    const group = meta.get(jetstream.domain) ?? emptyGroup()
-    meta.set(jetstream.domain, group)
+    const group = meta.getOrInsertComputed(jetstream.domain, emptyGroup)
     addMember(group, name, jetstream.meta)
 
     const {leader, replicas, cluster_size: size} = jetstream.meta
@@ -266,9 +265,7 @@ function findUnhealthy(answers: Health[], streams: SystemStream[]): System['unhe
 
 function getOrCreate<T>(map: Map<string, T>, names: string[], create: () => T): T {
   const key = JSON.stringify(names)
-  const found = map.get(key) ?? create()
-  map.set(key, found)
-  return found
+  return map.getOrInsertComputed(key, create)
 }
 
 const emptyGroup = (): RaftGroup => ({size: 0, members: [], peers: []})

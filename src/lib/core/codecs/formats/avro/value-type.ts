@@ -7,9 +7,7 @@ import {type AvroType, nameBranch, type UnionType} from './types.ts'
  * @param known keeps a recursive type the same object
  */
 export function toValueType(type: AvroType, known = new Map<AvroType, ValueType>()): ValueType {
-  const valueType = known.get(type) ?? convert(type, (inner) => toValueType(inner, known))
-  known.set(type, valueType)
-  return valueType
+  return known.getOrInsertComputed(type, () => convert(type, (inner) => toValueType(inner, known)))
 }
 
 type Convert = (type: AvroType) => ValueType

@@ -61,8 +61,7 @@ function readSources(paths: string[], importPaths: string[]): ProtoFile[] {
         continue
       }
 
-      const imported = files.get(found) ?? createFile(shortenPath(found))
-      files.set(found, imported)
+      const imported = files.getOrInsertComputed(found, () => createFile(shortenPath(found)))
       file.imports.push(imported)
     }
   }
@@ -90,7 +89,7 @@ function parseFile(file: ProtoFile): string[] {
 function createImportFinder(named: string[], importPaths: string[]) {
   const byBaseName = new Map<string, string[]>()
   for (const path of named) {
-    byBaseName.set(basename(path), [...(byBaseName.get(basename(path)) ?? []), path])
+    byBaseName.getOrInsert(basename(path), []).push(path)
   }
 
   return (origin: string, target: string): string | undefined => {

@@ -154,9 +154,7 @@ function createNextFinder(api: JetStreamApi, {config, state}: StreamInfo, limite
 
   const getOnce = (subject: string, seq: Integer) => {
     const key = `${seq} ${subject}`
-    const request = requests.get(key) ?? limiter(() => get(subject, seq), averageSize)
-    requests.set(key, request)
-    return request
+    return requests.getOrInsertComputed(key, () => limiter(() => get(subject, seq), averageSize))
   }
 
   return async (subjects: string[], seq: Integer): Promise<NextMessage | undefined> => {

@@ -49,7 +49,7 @@ export function groupResults(files: FileResult[][]): ResultGroup[] {
     for (const fileResult of results) {
       const {name, plan} = fileResult.result
       const key = isOneFile ? plan.kind : unique(name ?? plan.kind)
-      groups.set(key, [...(groups.get(key) ?? []), fileResult])
+      groups.getOrInsert(key, []).push(fileResult)
     }
   }
 

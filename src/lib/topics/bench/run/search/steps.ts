@@ -127,7 +127,7 @@ class StepRunner {
   }
 
   get highestPassedRate(): number {
-    return [...this.passedResultsByRate.keys()].reduce((best, rate) => Math.max(best, rate), 0)
+    return this.passedResultsByRate.keys().reduce((best, rate) => Math.max(best, rate), 0)
   }
 
   /** @param durationFactor the step lasts this many times --duration */
