@@ -1,4 +1,4 @@
-import {createHash} from 'node:crypto'
+import {hash} from 'node:crypto'
 import {readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {parsePlainJson} from '#core/base/json.ts'
@@ -203,7 +203,7 @@ const cacheFolder = () => ownCache('names')
 
 /** The hash keeps settings and names out of the file name. */
 const cacheFile = (question: unknown) =>
-  join(cacheFolder(), createHash('sha256').update(JSON.stringify(question)).digest('hex'))
+  join(cacheFolder(), hash('sha256', JSON.stringify(question)))
 
 /** @returns undefined if there is no entry; its age is in milliseconds */
 function readCache(file: string): {names: string[]; age: number} | undefined {

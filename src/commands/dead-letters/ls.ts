@@ -3,7 +3,7 @@ import {compareValues} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {GONE} from '#topics/dead-letters/messages.ts'
-import {type LetterSummary, toLetterSummary} from '#topics/dead-letters/record.ts'
+import {toLetterSummary} from '#topics/dead-letters/record.ts'
 import {renderLetters} from '#topics/dead-letters/render.ts'
 import {createLetterSelector, selectionFlags} from '#topics/dead-letters/select.ts'
 
@@ -45,8 +45,7 @@ The list does not contain the messages. Work queues and interest streams delete 
     const findLetters = createLetterSelector({...flags, ...args}, decoder, this.reporter)
     const selected = await findLetters(await this.jetstream())
 
-    const letters: LetterSummary[] = []
-    for await (const found of selected.read()) letters.push(toLetterSummary(found))
+    const letters = await Array.fromAsync(selected.read(), (found) => toLetterSummary(found))
     letters.sort(
       (a, b) => Date.parse(a.given_up) - Date.parse(b.given_up) || compareValues(a.id, b.id),
     )

@@ -88,10 +88,7 @@ export function masker(settings: Settings): (text: string) => string {
 
   const patterns = secrets
     .filter((secret): secret is string => !!secret)
-    .map(
-      (secret) =>
-        new RegExp(`(?<!\\w)${secret.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}(?!\\w)`, 'g'),
-    )
+    .map((secret) => new RegExp(`(?<!\\w)${RegExp.escape(secret)}(?!\\w)`, 'g'))
   return (text) =>
     patterns.reduce((masked, pattern) => masked.replace(pattern, MASK), maskSecrets(text))
 }

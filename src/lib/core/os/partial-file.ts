@@ -1,4 +1,4 @@
-import {createHash, randomUUID} from 'node:crypto'
+import {hash, randomUUID} from 'node:crypto'
 import {readdirSync, readFileSync, readlinkSync, rmSync} from 'node:fs'
 import {hostname} from 'node:os'
 import {basename, dirname, join} from 'node:path'
@@ -72,7 +72,7 @@ export function isAbandoned(file: string): boolean {
  * containers can share a folder. Other systems than Linux have only the host name.
  */
 function processSpace(): string | undefined {
-  const digest = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 12)
+  const digest = (text: string) => hash('sha256', text).slice(0, 12)
   if (SYSTEM !== 'linux') return digest(hostname())
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')

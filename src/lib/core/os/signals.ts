@@ -11,7 +11,6 @@
 // Output that a slow reader has not taken by then is lost, and the exit code is 128 + the signal's
 // number. The last line can then be truncated, except for short lines on Linux (pipe-queue.ts).
 
-import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'
 import {CliError} from '#core/base/errors.ts'
 import {delay, MAX_TIMER_MS} from '#core/base/timer.ts'
@@ -159,8 +158,6 @@ export class Interruption {
   listen(): Promise<never> {
     // Blocking writes must know about signals, and write.ts does not import this file.
     Object.assign(signalState, {interrupted: undefined, withDefaultSignals})
-    // Each concurrent transfer listens to `signal`, and Node warns about more than ten listeners.
-    setMaxListeners(0, this.graceController.signal)
     for (const [signal, listener] of this.listeners) process.on(signal, listener)
     const forced = new Promise<never>((_, reject) => {
       this.rejectForced = reject

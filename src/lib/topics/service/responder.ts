@@ -1,4 +1,3 @@
-import {setMaxListeners} from 'node:events'
 import type {Msg, NatsConnection, Subscription} from '@nats-io/nats-core'
 import {delay} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -77,8 +76,6 @@ class Responder {
     this.expired = new Promise((resolve) =>
       this.deadline.addEventListener('abort', () => resolve()),
     )
-    // Each running request listens to them. Node warns about more than ten listeners.
-    setMaxListeners(0, options.signal, this.deadline)
   }
 
   async run(): Promise<boolean> {

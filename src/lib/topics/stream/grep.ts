@@ -54,7 +54,7 @@ function compilePattern({
 }: Omit<MatchOptions, 'places'>): (text: string) => boolean {
   if (pattern === undefined) return () => true
 
-  const source = fixed ? pattern.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&') : pattern
+  const source = fixed ? RegExp.escape(pattern) : pattern
   try {
     // With `m`, ^ and $ match at line breaks, as in grep.
     const expression = new RegExp(source, ignoreCase ? 'imu' : 'mu')

@@ -25,7 +25,7 @@ export function shownServers(text: string): string {
 
 /** The URL of a proxy or a download, without its password or token. */
 export function shownUrl(text: string): string {
-  const url = URL.canParse(text) ? new URL(text) : undefined
+  const url = URL.parse(text)
   const rest = url && url.pathname + url.search + url.hash
   // With an @ after the host, the parser has taken a part of a password for the host.
   if (!url?.username || rest!.includes('@')) return maskUnparsedUrl(text)

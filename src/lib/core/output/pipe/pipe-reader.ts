@@ -1,4 +1,3 @@
-import {setMaxListeners} from 'node:events'
 import {closeSync} from 'node:fs'
 import {delay} from '#core/base/timer.ts'
 import {findPipe} from '#core/os/pipes.ts'
@@ -25,8 +24,6 @@ export class PipeReaderWatcher {
     const exited = () => reject(new OutputClosed())
     this.gone = promise
     this.gone.catch((closed) => this.exitController.abort(closed))
-    // Many calls of `stays` can listen at a time. Node warns about more than ten listeners.
-    setMaxListeners(0, this.exitController.signal)
     const kind = isTerminal(fd) ? undefined : findPipe(fd)?.kind
     this.isPipe = kind !== undefined
     if (kind === 'pipe') this.stopWatching = watch(fd, exited)

@@ -20,7 +20,7 @@ function parseAddress(text: string): URL {
   const whole = hasScheme ? text : `http://${text}`
   // `n1:$PORT` with an unset variable must not select the default port.
   const hasEmptyPort = /^[^/]*\/\/[^/]*:(\/|$)/.test(whole)
-  const url = URL.canParse(whole) && !hasEmptyPort ? new URL(whole) : undefined
+  const url = hasEmptyPort ? undefined : URL.parse(whole)
   if (!url || !['http:', 'https:'].includes(url.protocol) || url.search || url.hash) {
     throw new UsageError(
       `--monitor: ${quote(text)} is not the address of a monitoring port`,

@@ -1,4 +1,3 @@
-import {setMaxListeners} from 'node:events'
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
@@ -109,7 +108,6 @@ class Round {
     this.read = read
     this.http = {...http, signal: this.stopRequests.signal}
     this.wantedCount = question.server ? 1 : (question.expect ?? Infinity)
-    setMaxListeners(0, this.stopRequests.signal)
   }
 
   async run(addresses: URL[]): Promise<void> {

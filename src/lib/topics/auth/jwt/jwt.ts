@@ -1,4 +1,4 @@
-import {createHash} from 'node:crypto'
+import {hash} from 'node:crypto'
 import {fromPublic, type KeyPair} from '@nats-io/nkeys'
 import {CliError} from '#core/base/errors.ts'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
@@ -107,7 +107,7 @@ export function signJwt<T>({jti: _, ...claims}: Claims<T>, signer: KeyPair, earl
     nats: {...claims.nats, version: VERSION},
   }
 
-  const jti = createHash('sha512-256').update(toJson(signed)).digest('hex')
+  const jti = hash('sha512-256', toJson(signed))
   const encode = (value: object) => Buffer.from(toJson(value)).toString('base64url')
   const text = `${encode({typ: 'JWT', alg: ALGORITHM})}.${encode({jti, ...signed})}`
   const jwt = `${text}.${Buffer.from(signer.sign(Buffer.from(text))).toString('base64url')}`

@@ -3,7 +3,6 @@
 // Each of its clients has a `member` (its number and role), a connection, and a `workload` (what it
 // does). For each run it gets a `share` (its part of the messages) and a `tally` (its counters).
 
-import {setMaxListeners} from 'node:events'
 import {monitorEventLoopDelay} from 'node:perf_hooks'
 import {deferred} from '@nats-io/nats-core'
 import {CliError, describeError, type ErrorDescription, ExitCode} from '#core/base/errors.ts'
@@ -197,8 +196,6 @@ export class LocalGroup implements ClientGroup {
     if (shift !== undefined) followCoordinatorClock(shift)
     this.cancelRun = new AbortController()
     const cancelled = this.cancelRun.signal
-    // Each client listens to it.
-    setMaxListeners(0, cancelled)
     this.allPublished = deferred()
     const {allPublished: published} = this
 

@@ -1,4 +1,4 @@
-import {createHash} from 'node:crypto'
+import {hash} from 'node:crypto'
 import {type Integer, parseInteger} from '#core/base/integers.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {listLocalSources, type Routes} from '#core/jetstream/loss/routes.ts'
@@ -52,8 +52,7 @@ export type Missing = {
   mayBePublished?: boolean
 }
 
-export const digestBody = (data: Uint8Array): string =>
-  createHash('sha256').update(data).digest('base64')
+export const digestBody = (data: Uint8Array): string => hash('sha256', data, 'base64')
 
 /**
  * Reads messages without keeping their bodies. Returns also the letters whose messages cannot be
