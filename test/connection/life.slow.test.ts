@@ -3,6 +3,7 @@ import {connect, createInbox} from '@nats-io/transport-node'
 import {describe, expect, onTestFinished, test} from 'vitest'
 import {type ConnectionEvents, closeConnection, openConnection} from '#core/connection/connect.ts'
 import {resolveSettings} from '#core/connection/settings/settings.ts'
+import type {Handler} from '#core/wire/connection.ts'
 import {operatorAuth, passwordAuth, secretFile} from '#support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
 import {nats} from '#support/run/cli.ts'
@@ -177,6 +178,20 @@ describe('a command that is interrupted while the server is away', () => {
     sub.kill('SIGINT')
     expect((await sub.done).code).toBe(0)
   })
+})
+
+test('a connection that is closed while it waits for an attempt makes no other', async () => {
+  const server = await startServer()
+  const {connection, warnings} = await open({server: server.url})
+  await server.kill()
+  await expect.poll(() => warnings.join()).toContain('Disconnected')
+  const {protocol} = connection as never as {protocol: Handler}
+  await expect.poll(() => protocol.dialDelay).not.toBeNull()
+
+  const {transport, connectPromise} = protocol
+  await closeConnection(connection)
+  await connectPromise?.catch(() => {})
+  expect(protocol.transport).toBe(transport)
 })
 
 describe('a request whose server goes away', () => {

@@ -5,7 +5,6 @@
 // nats.js reports one `disconnect` and one `reconnect` for an outage, not for each attempt.
 import {
   type Auth,
-  ClosedConnectionError,
   type NatsConnection,
   type ServerInfo,
   type Status,
@@ -67,12 +66,10 @@ export class Client implements TransportOwner, ConnectionOwner {
 
   constructor({name, timeout, inboxPrefix, requiresTls}: ClientOptions, dialer: Dialer) {
     this.dialer = dialer
-    // The factory is global, so it cannot know this client. A transport finds its client in the
-    // option `owner`, which nats.js passes to `Transport.connect`.
-    setTransportFactory({factory: () => new Transport()})
+    // The factory is global, but a connection keeps the one that is set when it is created.
+    setTransportFactory({factory: () => new Transport(this)})
 
-    this.connection = new Connection({
-      owner: this,
+    this.connection = new Connection(this, {
       name,
       timeout,
       inboxPrefix,
@@ -113,9 +110,6 @@ export class Client implements TransportOwner, ConnectionOwner {
   /** Limits the time of an attempt, and tells the dialer its outcome. */
   async runAttempt(connectAndLogIn: () => Promise<void>): Promise<void> {
     const {handler, dialer, currentAttempt} = this
-    // If the connection is closed while nats.js waits for an attempt, it still makes the attempt.
-    if (handler.isEnding) throw new ClosedConnectionError()
-
     const timeOut = () => this.failAttempt(new TimeoutError())
     const cancelTimeout = setDeadline(currentAttempt.timeout, timeOut)
     this.cancelResponseTimeout = setDeadline(currentAttempt.responseTimeout, timeOut)

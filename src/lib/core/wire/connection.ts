@@ -27,7 +27,7 @@ import {PongWatcher} from './liveness.ts'
 import {Probe} from './probe.ts'
 import {Refusals} from './refusals.ts'
 import {Tap} from './tap.ts'
-import type {Transport, TransportOwner} from './transport.ts'
+import type {Transport} from './transport.ts'
 import {ResponseWait} from './wait.ts'
 
 /** Gets the events of a connection at once. `status()` of nats.js would put them in a queue. */
@@ -73,9 +73,9 @@ const BaseConnection = NatsConnectionImpl as unknown as new (
 export class Connection extends BaseConnection {
   declare protocol: Handler
 
-  constructor(options: ConnectionOptions & {owner: ConnectionOwner & TransportOwner}) {
+  constructor(owner: ConnectionOwner, options: ConnectionOptions) {
     super(options)
-    this.protocol = new Handler(this, options.owner)
+    this.protocol = new Handler(this, owner)
   }
 
   /**

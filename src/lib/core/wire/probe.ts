@@ -1,6 +1,5 @@
-import type {ConnectionOptions} from '@nats-io/nats-core/internal'
 import type {ConnectStage, Route} from './server.ts'
-import {Transport, type TransportOwner} from './transport.ts'
+import {Transport} from './transport.ts'
 
 /** Proxies, TLS and websockets need up to this many round trips after the first one. */
 const ROUND_TRIPS = 4
@@ -10,7 +9,7 @@ const ROUND_TRIPS = 4
  * still receiving a large message: only the latter sends its INFO.
  */
 export class Probe {
-  private readonly transport = new Transport()
+  private readonly transport: Transport
   private readonly start = performance.now()
   private connectedAt: number | undefined
   private isOver = false
@@ -19,16 +18,16 @@ export class Probe {
     const passed = (stage: ConnectStage) => {
       if (stage === 'connect' || stage === 'proxy') this.connectedAt = performance.now()
     }
-    const owner: TransportOwner = {
+    this.transport = new Transport({
       attachTransport: () => ({...route, passed}),
       noteReceived() {},
       read() {},
       broken() {},
       closed() {},
-    }
+    })
 
     const close = () => this.close()
-    this.transport.connect(route.server, {owner} as ConnectionOptions).then(close, close)
+    this.transport.connect().then(close, close)
   }
 
   /**

@@ -7,11 +7,7 @@
 import type {OnReadOpts, Socket} from 'node:net'
 import type {Duplex} from 'node:stream'
 import type {DetailedPeerCertificate} from 'node:tls'
-import type {
-  ConnectionOptions,
-  Transport as NatsTransport,
-  ServerInfo,
-} from '@nats-io/nats-core/internal'
+import type {Transport as NatsTransport, ServerInfo} from '@nats-io/nats-core/internal'
 import nodeTransport from '@nats-io/transport-node/package.json' with {type: 'json'}
 import {parsePlainJson} from '#core/base/json.ts'
 import {MAX_TIMER_MS} from '#core/base/timer.ts'
@@ -44,7 +40,6 @@ export type ShownCertificate = {
   staple?: Buffer
 }
 
-/** The owner of a transport, which nats.js passes on with the connection options. */
 export type TransportOwner = {
   /** Returns the route of the attempt that begins. */
   attachTransport(transport: Transport): Route
@@ -85,7 +80,7 @@ export class Transport implements NatsTransport {
   staple?: Buffer
   /** Rejects `connect`, in any stage. */
   rejectConnect: (error: Error) => void = () => {}
-  private owner!: TransportOwner
+  private readonly owner: TransportOwner
   /** Whether nats.js has begun to read. Until then, data is kept in `earlyChunks`. */
   private isReading = false
   private readonly earlyChunks: Buffer[] = []
@@ -102,8 +97,11 @@ export class Transport implements NatsTransport {
   /** To be called when the server has accepted the login. */
   readonly markEstablished = this.whenEstablished.resolve
 
-  connect(_address: unknown, options: ConnectionOptions): Promise<void> {
-    this.owner = (options as {owner?: TransportOwner}).owner!
+  constructor(owner: TransportOwner) {
+    this.owner = owner
+  }
+
+  connect(): Promise<void> {
     this.route = this.owner.attachTransport(this)
     return new Promise((resolve, reject) => {
       this.rejectConnect = reject
