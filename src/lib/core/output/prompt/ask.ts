@@ -2,17 +2,17 @@
 // from outside the program must be sanitized first. Each `ask…` function takes the flag that
 // answers its question, and names that flag in an error if there is no terminal.
 
+import type {WriteStream} from 'node:tty'
 import {UsageError} from '#core/base/errors.ts'
 import {hasThousandsSeparators} from '#core/base/units.ts'
 import {formatNumber} from '../human.ts'
 import {sanitize} from '../sanitize.ts'
 import {writeStderr} from '../stdout.ts'
-import type {PromptOutput} from './prompt-output.ts'
 import {canAsk, describeNoTerminal, withPromptTarget} from './questions.ts'
 
 /** Runs a prompt of inquirer: `ask` must pass on the context that it gets. */
 export async function prompt<T>(
-  ask: (context: {input: NodeJS.ReadableStream; output: PromptOutput}) => Promise<T>,
+  ask: (context: {input: NodeJS.ReadableStream; output: WriteStream}) => Promise<T>,
   input: NodeJS.ReadableStream = process.stdin,
 ): Promise<T> {
   const {openPromptOutput} = await import('./prompt-output.ts')

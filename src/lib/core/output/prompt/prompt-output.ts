@@ -1,5 +1,4 @@
 import {constants, openSync} from 'node:fs'
-import {Writable} from 'node:stream'
 import type {WriteStream} from 'node:tty'
 import {isWindows} from '#core/os/platform.ts'
 import {renderBytes} from '../sanitize.ts'
@@ -9,8 +8,6 @@ import {isErrorTerminal} from '../terminal.ts'
 /** The terminal of stdin comes first, because the answer is typed there. */
 const TERMINAL_PATHS = isWindows ? ['\\\\.\\CONOUT$'] : ['/dev/fd/0', '/dev/tty']
 
-export type PromptOutput = NodeJS.WritableStream & {rows: number}
-
 /** Stays open for further prompts. `nats shell` closes it after each command. */
 let terminal: WriteStream | undefined
 
@@ -18,25 +15,16 @@ let terminal: WriteStream | undefined
  * Where a prompt is drawn: stderr, or the terminal if stderr is redirected. The terminal then first
  * gets the warnings that the user has not seen.
  */
-export function openPromptOutput(): PromptOutput {
+export function openPromptOutput(): WriteStream {
   if (isErrorTerminal()) return process.stderr
 
   if (terminal?.destroyed) terminal = undefined
   terminal ??= new (process.getBuiltinModule('node:tty').WriteStream)(openTerminal())
-  const device = terminal
-  const columns = device.columns || 80
+  const screen = {terminal: true, colors: false, columns: terminal.columns || 80}
   for (const text of takeTextsForPrompt()) {
-    device.write(Buffer.concat([...renderBytes(text, {terminal: true, colors: false, columns})]))
+    terminal.write(Buffer.concat([...renderBytes(text, screen)]))
   }
-
-  // Each prompt ends its output, which must not close the terminal.
-  const output = new Writable({
-    write(chunk, _encoding, done) {
-      device.write(chunk)
-      done()
-    },
-  })
-  return Object.assign(output, {isTTY: true, columns, rows: device.rows})
+  return terminal
 }
 
 function openTerminal(): number {
