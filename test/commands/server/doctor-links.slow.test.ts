@@ -45,8 +45,10 @@ test('a server whose cluster name is mistyped has none of its routes', async () 
 })
 
 test('a cluster of one server is well, with or without a route to itself', async () => {
-  const [one, other] = (await freePorts(2)) as [number, number]
+  const [one, other, third] = (await freePorts(3)) as [number, number, number]
   await expectDoctor(await start('n1', cluster('east', one, [one])), WELL)
+  const twice = cluster('north', third, [third]).replace('[', `["nats://localhost:${third}", `)
+  await expectDoctor(await start('n3', twice), WELL)
   await expectDoctor(await start('n2', cluster('west', other, [])), WELL)
 })
 

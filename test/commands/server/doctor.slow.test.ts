@@ -146,7 +146,7 @@ test('finds rare problems in modified answers', async () => {
   )
 
   expect(findings.map(({object, evidence}) => `${object}: ${evidence}`)).toEqual([
-    'N2 and N3: both are in cluster C1',
+    'N2 and N3: both are in cluster C1, but are not connected',
     expect.stringMatching(/^FULL in account APP: N\d is 5,000 operations behind$/),
     expect.stringMatching(/^FULL in account APP: N\d is 5,000 operations behind$/),
     'N1: 5,000 waiting requests',

@@ -8,7 +8,7 @@ test.each([
   ['server report connections --username nobody', nats],
   ['server report connections --account APP --username nobody', nats],
   ['server report connections --filter false --json', nats],
-  ['server report accounts APP --username nobody', nats],
+  ['server report accounts $G', nats],
   ['account report connections --username nobody', app],
 ])('%s exits with 0, and with 1 like the Go client', async (line, program) => {
   expect((await program(line)).code).toBe(0)

@@ -148,10 +148,13 @@ function createUnknownFlagError(
 }
 
 /** The shell splits `{"a":1,"b":2}` into `a:1` and `b:2`. Double quotes would strip those of JSON. */
-const describeQuotes = (word: string): string =>
-  /:|^[[{]|[\]}]$/.test(word) && !isWindows
+function describeQuotes(surplus: string, tokens: Token[]): string {
+  const beginsJson = (token: Token) => 'value' in token && /^[[{]/.test(token.value ?? '')
+  const mayBeJson = surplus.includes(':') || tokens.some(beginsJson)
+  return mayBeJson && !isWindows
     ? `single quotes if it is JSON or has spaces: '{"id": 1}'`
     : 'quotes if it has spaces'
+}
 
 /** Guesses why there is a surplus argument, mainly from the flag before it. */
 function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string | undefined {
@@ -172,12 +175,12 @@ function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string
 
   if (suspectedFlag?.kind === 'option' && suspectedFlag.flag.name in flags) {
     const canRepeat = flags[suspectedFlag.flag.name]?.multiple
-    return `--${suspectedFlag.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each value' : `put it in ${describeQuotes(word)}`}`
+    return `--${suspectedFlag.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each value' : `put it in ${describeQuotes(word, tokens)}`}`
   }
 
   const textArgument = findTextArg(command)
   return textArgument
-    ? `put ${textArgument} in ${describeQuotes(word)}`
+    ? `put ${textArgument} in ${describeQuotes(word, tokens)}`
     : (command.argumentAdvice?.invalid ?? suggestCommonFlags(command))
 }
 

@@ -8,12 +8,19 @@ import type {System} from './system.ts'
 
 export const WITHOUT_ROUTES = 'is connected to none of its routes'
 
+const LOOPBACK = /^(localhost|127\.0\.0\.1|::1)$/
+
 const splitUrl = (url: string) => /^\[?(.*?)\]?:(\d+)$/.exec(url)?.slice(1) ?? [url]
 
-/** A single route to its own port may lead to the server itself. */
+/** A route to its own port may lead to the server itself, if it is the only one or a local one. */
+const listRoutesToPeers = ({routes, clusterPort}: ServerFacts): string[] =>
+  routes.filter((url) => {
+    const [host = '', port] = splitUrl(url)
+    return port !== String(clusterPort) || (routes.length > 1 && !LOOPBACK.test(host))
+  })
+
 export const isIsolated = ({routes}: System, server: ServerFacts): boolean =>
-  routes.get(server.id)?.size === 0 &&
-  server.routes.some((url, i) => i > 0 || splitUrl(url)[1] !== String(server.clusterPort))
+  routes.get(server.id)?.size === 0 && listRoutesToPeers(server).length > 0
 
 export const missingRoutes = (system: System): ObjectProblem[] => [
   ...checkEachServer(
@@ -24,12 +31,13 @@ export const missingRoutes = (system: System): ObjectProblem[] => [
 ]
 
 /** Servers refuse a route from a cluster with another name. */
-function describeIsolated({servers}: System, {cluster, routes}: ServerFacts): string {
+function describeIsolated({servers}: System, server: ServerFacts): string {
+  const {cluster, routes} = server
   const other = servers.find(
     (one) => one.cluster !== cluster && one.routes.some((url) => routes.includes(url)),
   )
   const names = other ? `; it is in cluster ${cluster}, and ${other.name} in ${other.cluster}` : ''
-  return `${WITHOUT_ROUTES} (${formatNames(routes)})${names}`
+  return `${WITHOUT_ROUTES} (${formatNames(listRoutesToPeers(server))})${names}`
 }
 
 /** The messages of one server of such a pair do not reach the other. */
@@ -41,7 +49,10 @@ const findUnconnectedPairs = ({servers, routes}: System): ObjectProblem[] =>
       if (!one.cluster || one.cluster !== other.cluster || !there || !back) return []
       if (there.has(other.id) && back.has(one.id)) return []
       return [
-        {object: `${one.name} and ${other.name}`, evidence: `both are in cluster ${one.cluster}`},
+        {
+          object: `${one.name} and ${other.name}`,
+          evidence: `both are in cluster ${one.cluster}, but are not connected`,
+        },
       ]
     }),
   )
@@ -65,8 +76,9 @@ export function listRoutesToOthers({routes}: System, servers: ServerFacts[]): st
 /** Notes on clusters with fewer servers than routes. A server may have been removed on purpose. */
 export const listUnusedRoutes = (system: System) =>
   [...Map.groupBy(system.servers, ({cluster}) => cluster)].flatMap(([cluster, members]) => {
-    const lacksServers = ({id, routes}: ServerFacts) =>
-      routes.length > 1 + (system.routes.get(id)?.size ?? Infinity)
+    const lacksServers = (server: ServerFacts) =>
+      listRoutesToPeers(server).length > 0 &&
+      server.routes.length > 1 + (system.routes.get(server.id)?.size ?? Infinity)
     if (!members.some(lacksServers)) return []
     const unused = formatNames(listRoutesToOthers(system, members))
     return {

@@ -24,7 +24,7 @@ function findRenamed({outsiders, size}: RaftGroup): Obstacle | undefined {
     evidence: `${formatNames(outsiders)} ${verb} not among its ${counted(size, 'member')}, as after a change of server_name`,
     ways: [
       {
-        text: 'restart them with their former server_name. A renamed server deletes its streams, so you may need a backup',
+        text: 'restart them with their former server_name. They have deleted the data of their streams, so a stream that then gets no leader has to be replaced: see `nats help troubleshooting`',
       },
     ],
   }

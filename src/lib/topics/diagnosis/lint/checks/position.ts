@@ -2,6 +2,7 @@
 
 import {maxOfList} from '#core/base/integers.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
+import {isPush} from '#core/jetstream/api/consumers.ts'
 import {findBucketKind, KV} from '#core/jetstream/bucket/kind.ts'
 import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import {type Consumer, listOwnFilters} from '../setup.ts'
@@ -111,12 +112,18 @@ function adviseOnClients(situation: ConsumerSituation): AdviceList {
   const isIdle = consumer.num_waiting === 0 && consumer.num_ack_pending === 0
   return [
     isIdle && maxOfList([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
-    isBlocked
-      ? adviseOnMaxAckPending(situation)
-      : advise(
-          limit === 1 ? describeMoreWork([consumer]) : 'start more clients, or make them faster',
-        ),
+    isBlocked ? adviseOnMaxAckPending(situation) : advise(describeFasterWork(consumer)),
   ]
+}
+
+function describeFasterWork(consumer: ConsumerSituation['consumer']): string {
+  const {config} = consumer
+  if (isPush(config) && !config.deliver_group) {
+    return 'check that its client subscribes without a queue group, and make it faster: the consumer has no deliver group'
+  }
+  return config.max_ack_pending === 1
+    ? describeMoreWork([consumer])
+    : 'start more clients, or make them faster'
 }
 
 /**
