@@ -20,7 +20,7 @@ const RISK = 'the server may keep the replica that is down, and delete the one t
 export function adviseOnFewerReplicas(before: StreamConfig, replicas: unknown): string | undefined {
   if (!(Number(replicas) < Number(before.num_replicas))) return undefined
   const edit = shellLine`nats stream edit ${before.name} --replicas ${Number(replicas) || 1}`
-  return `start the missing server first; if it is lost for good, run \`${edit}\`, and then \`nats stream cluster peer-remove\``
+  return `start the missing server first; if it is lost for good, run \`${edit}\`, and remove its peer as \`nats help troubleshooting\` shows`
 }
 
 /**
