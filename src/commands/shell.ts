@@ -91,7 +91,7 @@ export default class ShellCommand extends NatsCommand {
         }
 
         if (shell.signal && shell.signal !== 'SIGINT') throw new Exit(toExitCode(shell.signal))
-        isOpen &&= !editor.isClosed
+        isOpen &&= !editor.isFinished
       }
 
       editor.close()

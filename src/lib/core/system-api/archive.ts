@@ -75,6 +75,8 @@ export class Archive implements Servers {
   private constructor(path: string, zip: ZipFile) {
     this.path = path
     this.zip = zip
+    // `nats shell` calls the listeners for `exit` when a command ends.
+    process.once('exit', () => zip.close())
   }
 
   /** @throws CliError when the file does not exist or is no archive */

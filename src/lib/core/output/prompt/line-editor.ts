@@ -38,7 +38,7 @@ export class LineEditor {
   private readonly pastedLines: string[] = []
   /** Set while `read` waits for a line. */
   private resolveRead: ((line?: string) => void) | undefined
-  isClosed = false
+  private isClosed = false
 
   constructor({prompt, history, complete}: Options) {
     this.prompt = sanitize(prompt)
@@ -78,6 +78,11 @@ export class LineEditor {
       // After Ctrl+Z and `fg`.
       .on('SIGCONT', () => this.readline.prompt(true))
     this.input.on('keypress', this.searchOnCtrlR)
+  }
+
+  /** Whether the input has ended, and `read` has returned all of its lines. */
+  get isFinished(): boolean {
+    return this.isClosed && this.pastedLines.length === 0
   }
 
   /**
@@ -120,7 +125,7 @@ export class LineEditor {
 
   /** Releases the terminal while `use` runs. */
   async lend<T>(use: () => Promise<T>): Promise<T> {
-    this.readline.pause()
+    if (!this.isClosed) this.readline.pause()
     this.input.setRawMode(false)
     try {
       return await use()
@@ -138,7 +143,7 @@ export class LineEditor {
   /** Prints a line above the prompt. */
   notice(text: string): void {
     print(styled`${clearLine}${text}\n`)
-    this.readline.prompt(true)
+    if (!this.isClosed) this.readline.prompt(true)
   }
 
   close(): void {
