@@ -103,7 +103,7 @@ export default class ServerPing extends NatsCommand {
       addRound(pingedById, answers)
       await outputBusy()
       if (round < rounds - 1) {
-        await delay(Math.max(0, nextRoundAt - performance.now()), this.interrupt).catch(() => {})
+        await delay(nextRoundAt - performance.now(), this.interrupt).catch(() => {})
       }
     }
 

@@ -444,9 +444,12 @@ test('commands report a server that is missing in the archive', async () => {
   expect(stdout).toMatch(/\[FAIL\] \[META_001\] .*\n - N3\b.*\n\n/)
 })
 
-test.runIf(process.platform === 'linux')('the shell closes an archive after a command', async () => {
-  const stdin = `server list --archive ${archive}\n!ls -l /proc/$PPID/fd\n`
-  const {stdout, code} = await system.nats('shell', {stdin})
-  expect({stdout, code}).toEqual({stdout: expect.stringMatching(/N1.* 0 -> /s), code: 0})
-  expect(stdout).not.toContain('whole.zip')
-})
+test.runIf(process.platform === 'linux')(
+  'the shell closes an archive after a command',
+  async () => {
+    const stdin = `server list --archive ${archive}\n!ls -l /proc/$PPID/fd\n`
+    const {stdout, code} = await system.nats('shell', {stdin})
+    expect({stdout, code}).toEqual({stdout: expect.stringMatching(/N1.* 0 -> /s), code: 0})
+    expect(stdout).not.toContain('whole.zip')
+  },
+)

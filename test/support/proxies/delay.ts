@@ -14,7 +14,7 @@ export function startDelayingProxy(server: {port: number}, schedule: Schedule) {
     splitOperations(upstream, (line, bytes) => {
       const time = schedule(line, performance.now())
       previous = previous.then(async () => {
-        while (performance.now() < time) await sleep(time - performance.now())
+        while (performance.now() < time) await sleep(Math.max(0, time - performance.now()))
         client.write(bytes)
       })
     })

@@ -14,7 +14,8 @@ export function startSlowProxy(server: {port: number}, bytesPerSecond: number) {
       for (let at = 0; at < data.length; at += size) {
         const piece = data.subarray(at, at + size)
         due = Math.max(due, performance.now() - 100) + (1000 * piece.length) / bytesPerSecond
-        if (due > performance.now()) await sleep(due - performance.now())
+        const left = due - performance.now()
+        if (left > 0) await sleep(left)
         to.write(piece)
       }
     }

@@ -13,7 +13,8 @@ export function after(ms: number, act: () => void): () => void {
   const end = performance.now() + ms
   let timer: NodeJS.Timeout
   const wait = (left: number) => {
-    timer = setTimeout(look, Math.min(Math.ceil(left), MAX_TIMER_MS))
+    // Node warns of a negative delay.
+    timer = setTimeout(look, Math.min(Math.max(0, Math.ceil(left)), MAX_TIMER_MS))
   }
 
   const look = () => {

@@ -60,3 +60,9 @@ test('work that fails after it was abandoned at once causes no unhandled rejecti
   expect(result).toBeUndefined()
   expect(unhandled).not.toHaveBeenCalled()
 })
+
+test('a time in the past is no negative delay, of which Node would warn', () => {
+  using spy = vi.spyOn(globalThis, 'setTimeout')
+  after(-5, () => {})
+  expect(spy.mock.calls.map(([, ms]) => ms)).toEqual([0])
+})

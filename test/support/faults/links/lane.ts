@@ -56,7 +56,7 @@ export class Lane {
 
     const tick = this.freeAt - performance.now() > LONG_QUEUE.ms ? LONG_QUEUE.tickMs : TICK_MS
     const due = Math.ceil(first.at / tick) * tick
-    this.timer = setTimeout(() => this.arrive(), Math.ceil(due - performance.now()))
+    this.timer = setTimeout(() => this.arrive(), Math.max(0, Math.ceil(due - performance.now())))
   }
 
   private arrive(): void {

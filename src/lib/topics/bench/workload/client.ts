@@ -92,9 +92,7 @@ export class ClientRun {
     signal.addEventListener('abort', () => this.freezeDueMessages(), {once: true})
     if (duration !== undefined) {
       this.endsAt = start + duration + (share.rate ? LAST_MESSAGE_GRACE_MS : 0)
-      this.clearDurationTimer = after(Math.max(0, this.endsAt - clock()), () =>
-        this.overController.abort(),
-      )
+      this.clearDurationTimer = after(this.endsAt - clock(), () => this.overController.abort())
     }
   }
 
