@@ -143,6 +143,17 @@ test('a key is refused if it is too weak for Go', async () => {
   expect(await publish()).toMatchObject(ACCEPTED)
 })
 
+test('a short RSA key is named, and works only in the executable', async () => {
+  const short = await root.issue('short', {hosts, bits: 1024})
+  const {port} = await startServer({config: tlsConfig(await root.issue('server'))})
+  const asClient = `pub a b -q -s tls://localhost:${port} --tlsca ${root.ca} --tlscert ${short.cert} --tlskey ${short.key}`
+  expect([await nats(asClient), await (await serve(short))()]).toMatchObject(
+    process.env.NATS_PROGRAM
+      ? [ACCEPTED, ACCEPTED]
+      : [{code: 2, stderr: expect.stringContaining('has a key that is too short')}, WEAK],
+  )
+})
+
 describe('NATS, monitoring ports and downloads', () => {
   /** Returns the results of a connection of each kind. The download finds no release (3). */
   async function connectAll(certificate: Certificate, variables = {}) {

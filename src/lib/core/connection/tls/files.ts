@@ -41,6 +41,10 @@ export function checkContents(given: Contents, {tlsca, tlscert, tlskey}: Setting
           'lacks the key usage digitalSignature; issue it again with that usage',
         )
       }
+      // Only Node checks this.
+      if (tlscert && String(error).includes('key too small')) {
+        fail(tlscert, 'tlscert', 'has a key that is too short; RSA needs at least 2,048 bits')
+      }
       return false
     }
   }
