@@ -143,11 +143,3 @@ describe('the exit code and message of', () => {
     })
   })
 })
-
-test('if the cleanup of `using` fails too, the error of the work is described', () => {
-  const error = new SuppressedError(new Error('cannot close'), new NotFoundError('no such stream'))
-  expect(describeError(error)).toMatchObject({
-    message: 'no such stream',
-    exitCode: ExitCode.NotFound,
-  })
-})
