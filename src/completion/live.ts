@@ -1,6 +1,7 @@
 import {hash} from 'node:crypto'
 import {readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {join} from 'node:path'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {completeSettings} from '#core/connection/complete-settings.ts'
@@ -82,7 +83,7 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   const found = new Set<string>()
   const isComplete = await waitAtMost(
     hasCachedMatch ? CACHED_WAIT_MS : MAX_WAIT_MS,
-    requestNames(settings, choice.context, kind, givenNames, found).catch(() => false),
+    ifSuccessful(requestNames(settings, choice.context, kind, givenNames, found), false),
   )
   const names = [...found].filter(Boolean)
   if (isComplete) writeCache(file, names)

@@ -92,3 +92,10 @@ test('errors of the server have names: their numbers are in jetstream/api/error-
   const number = /(?<![.\w])10(?!000)[0-2]\d\d\b/
   expect(lines(number, /error-codes\.ts$|^commands\/errors\//)).toEqual([])
 })
+
+// `promise.catch(() => {})` only says that other code waits for the promise.
+test('errors are ignored only by ifSuccessful, which lets the tests see bugs', () => {
+  const ignores =
+    /\.catch\(\(\) => (undefined|false|true|''|\[\])\)|await (?!delay).*\.catch\(\(\) => \{\}\)/
+  expect(lines(ignores)).toEqual([])
+})

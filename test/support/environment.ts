@@ -27,6 +27,8 @@ const FOR_DOWNLOADS = [
 
 const FIXED = {
   NODE_ENV: 'test',
+  // See `ifSuccessful`.
+  THROW_IGNORED_BUGS: '1',
   TZ: 'UTC',
   LC_ALL: process.platform === 'darwin' ? 'en_US.UTF-8' : 'C.UTF-8',
   // Servers report their cores, and many of them run at a time.

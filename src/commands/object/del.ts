@@ -1,4 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {
@@ -143,7 +144,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     // errors are ignored too, because the object is deleted.
     const info = this.jsonOutput
       ? undefined
-      : await api.optional((api) => bucketInfo(api, OBJECT, bucket)).catch(() => undefined)
+      : await ifSuccessful(api.optional((api) => bucketInfo(api, OBJECT, bucket)))
     if (info) this.log(renderObjectStoreInfo(info))
     return {bucket, name, revision, deleted: true}
   }

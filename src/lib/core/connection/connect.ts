@@ -1,4 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {isConfirmed} from '#core/wire/connection.ts'
 import {isConnected} from '#core/wire/internals.ts'
@@ -37,7 +38,7 @@ export async function openConnection(
 export async function closeConnection(connection: NatsConnection, timeout = 1000): Promise<void> {
   if (connection.isClosed()) return
 
-  const wait = (ms: number, work: Promise<void>) => waitAtMost(ms, work).catch(() => {})
+  const wait = (ms: number, work: Promise<void>) => ifSuccessful(waitAtMost(ms, work))
   if (isConnected(connection) && !isConfirmed(connection)) await wait(timeout, connection.flush())
   if (!connection.isClosed()) await wait(timeout / 4, connection.close())
 }

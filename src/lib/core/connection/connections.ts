@@ -3,7 +3,9 @@
 // login": that of a server that `server run` has started, or that of the context NAME-sys, which is
 // saved beside the context NAME for the same servers. The first connection that is used with either
 // login becomes the main one, so that a command opens no more connections than it needs.
+
 import type {NatsConnection} from '@nats-io/nats-core'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {ConnectionEvents} from './connect.ts'
 import {findContext, type SavedContext} from './context-store/store.ts'
 import type {LineFlags, Variables} from './inheritance.ts'
@@ -311,7 +313,7 @@ export class Connections {
   }
 
   private async release(opened: Promise<NatsConnection>, {isReusable}: {isReusable: boolean}) {
-    const connection = await opened.catch(() => undefined)
+    const connection = await ifSuccessful(opened)
     if (!connection) return
 
     const {closeConnection} = await import('./connect.ts')

@@ -1,4 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import {isConnected, listSockets, removeSubscriptions} from '#core/wire/internals.ts'
 import {getLink} from '#core/wire/link.ts'
@@ -12,7 +13,7 @@ type Pooled = {
 }
 
 /** Undefined if the connection cannot be opened. Only the caller of `connect` gets that error. */
-const ifOpened = ({connection}: Pooled) => connection.catch(() => undefined)
+const ifOpened = ({connection}: Pooled) => ifSuccessful(connection)
 
 /** Keeps connections open between the commands of a shell. */
 export class ConnectionPool {

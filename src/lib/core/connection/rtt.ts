@@ -1,5 +1,6 @@
 import {lookup} from 'node:dns/promises'
 import {deferredRejection} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {formatUrl, isIpAddress, type Server} from '#core/wire/server.ts'
@@ -23,7 +24,7 @@ export type AddressResult = {time: string; address: string} & (
  */
 export async function resolveAddresses(server: Server, settings: Settings): Promise<Server[]> {
   if (isIpAddress(server.host) || findProxy(settings)) return [server]
-  const found = await lookup(server.host, {all: true}).catch(() => [])
+  const found = await ifSuccessful(lookup(server.host, {all: true}), [])
   return found.length > 0 ? found.map(({address}) => ({...server, address})) : [server]
 }
 

@@ -5,6 +5,7 @@ import type {
   Status,
 } from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {setCheckInterval} from '#core/base/timer.ts'
 import {getLink} from '#core/wire/link.ts'
 
@@ -45,7 +46,7 @@ export function watchConnection(connection: NatsConnection, events: LifeEvents):
     if (!stopped) events.closed?.()
   }
 
-  follow().catch(() => {})
+  ifSuccessful(follow())
   return () => {
     stopped = true
     statuses.stop()

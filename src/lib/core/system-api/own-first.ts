@@ -4,6 +4,7 @@
 
 import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Connections} from '#core/connection/connections.ts'
 import type {Setting} from '#core/connection/settings/settings.ts'
 import {namesAccount} from './account-id.ts'
@@ -48,7 +49,7 @@ export class OwnFirstServers implements Servers {
       if (isAnswered || describeError(error).exitCode !== ExitCode.Auth) throw error
       const system = await connections.connectWithSecondLogin()
       // If the refused connection already had the second login, there is nothing else to try.
-      if (system === (await connecting.catch(() => undefined))) throw error
+      if (system === (await ifSuccessful(connecting))) throw error
       return this.serversFor(system).ask(question, read)
     }
   }

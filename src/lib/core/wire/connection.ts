@@ -1,6 +1,7 @@
 // This file changes the behaviour of nats.js, in subclasses of two of its classes. Commands use the
 // `Connection`. Its field `protocol` is the `Handler`, which writes and reads the protocol. `super`
 // is always nats.js, because no other file overrides these methods.
+
 import {
   ClosedConnectionError,
   type ConnectionOptions,
@@ -21,6 +22,7 @@ import {
   type SubscriptionImpl,
   TimeoutError,
 } from '@nats-io/nats-core/internal'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {Link} from './link.ts'
 import {PongWatcher} from './liveness.ts'
@@ -230,7 +232,7 @@ export class Handler extends ProtocolHandler {
   }
 
   private ping(): void {
-    if (this.connected && !this.isClosed()) this.flush().catch(() => {})
+    if (this.connected && !this.isClosed()) ifSuccessful(this.flush())
   }
 
   /** Sends a PING, and resolves at its PONG. Unlike `Connection.flush`, it reports no refusal. */

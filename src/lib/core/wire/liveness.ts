@@ -4,7 +4,9 @@
 //   they would occupy the slowest link (`MIN_RATE`). The rest of the wait is idle time, and too
 //   much of that means that the PING is lost.
 // The time in which this program does not read does not count.
+
 import type {NatsConnection} from '@nats-io/nats-core'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {isConnected} from './internals.ts'
 import {type Link, MIN_RATE, type Ping} from './link.ts'
 
@@ -96,5 +98,5 @@ export class PongWatcher {
  * stuck.
  */
 export function checkLiveness(nc: NatsConnection): void {
-  if (isConnected(nc)) nc.flush().catch(() => {})
+  if (isConnected(nc)) ifSuccessful(nc.flush())
 }

@@ -1,5 +1,6 @@
 import {X509Certificate} from 'node:crypto'
 import {BasicOCSPResponse, Certificate, OCSPResponse} from 'pkijs'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import type {ShownCertificate} from '#core/wire/transport.ts'
 
@@ -77,7 +78,7 @@ export async function readStaple(
   const response = BasicOCSPResponse.fromBER(content)
   // The response is signed by the issuer, or by a certificate in the response.
   response.certs = [...(response.certs ?? []), issuer]
-  const isSigned = await response.verify({trustedCerts: [issuer, ...roots]}).catch(() => false)
+  const isSigned = await ifSuccessful(response.verify({trustedCerts: [issuer, ...roots]}), false)
   if (!isSigned) return {status: 'not signed by the authority'}
 
   const {isForCertificate, status} = await response.getCertificateStatus(own, issuer)

@@ -4,6 +4,7 @@
 
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {minInteger} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {delay, untilAborted} from '#core/base/timer.ts'
@@ -56,10 +57,16 @@ export class RestoredStream {
     // A failed request counts as no consumers or no answer, and does not end the wait.
     const [consumers, stream] = await Promise.all([
       listUnlisted(this, samples).length > 0
-        ? api.optional((api) => consumerNames(api, name)).catch(() => [])
+        ? ifSuccessful(
+            api.optional((api) => consumerNames(api, name)),
+            [],
+          )
         : undefined,
       isReplicated(this, samples)
-        ? api.optional((api) => infoFromAnyReplica(api, name)).catch(() => 'no answer' as const)
+        ? ifSuccessful(
+            api.optional((api) => infoFromAnyReplica(api, name)),
+            'no answer' as const,
+          )
         : undefined,
     ])
     samples.push({ms: performance.now() - this.restoredAt, consumers, stream})

@@ -2,12 +2,12 @@
 
 import {followsGoClient} from '#core/base/compat.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {minus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {seemsSingle} from '#core/jetstream/api/clustered.ts'
 import {type ConsumerInfo, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {shortList} from '#core/output/human.ts'
 import type {OldContents} from './archive/tar.ts'
 import type {BackupDescription} from './folder.ts'

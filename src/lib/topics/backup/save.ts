@@ -5,6 +5,7 @@
 import {closeSync, openSync, writeFileSync} from 'node:fs'
 import {createInbox} from '@nats-io/nats-core'
 import {CliError, deferredRejection, describeError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {poll, retry} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
@@ -190,7 +191,7 @@ async function saveOnce(
 
 /** A snapshot does not have it. Undefined after any error, which must not fail a complete backup. */
 const readCreationTime = async (api: JetStreamApi, stream: string) =>
-  (await streamSettings(api.asOptional, stream).catch(() => undefined))?.created
+  (await ifSuccessful(streamSettings(api.asOptional, stream)))?.created
 
 /**
  * Waits until the leader of a stream responds.
@@ -227,7 +228,7 @@ function haveConsumersLeaders(api: JetStreamApi, stream: string): Promise<boolea
     )
   }
   const options = {timeout: CONSUMER_ELECTION_MS, interval: PAUSE_MS, until: Boolean}
-  return poll(() => check().catch(() => false), options)
+  return poll(() => ifSuccessful(check(), false), options)
 }
 
 export function renderSaved({stream, size, chunks, elapsed, uncompressed}: Saved): string {

@@ -1,3 +1,4 @@
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {firstVersion, serverHas} from '#core/base/server-versions.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -45,6 +46,6 @@ export function createWindowChooser(
 async function supportsWindow(api: JetStreamApi): Promise<boolean> {
   const connected = getServerInfo(api.connection).version
   const timeout = Math.min(api.timeout, VERSION_TIMEOUT_MS)
-  const version = await jetstreamVersion(api.with({timeout})).catch(() => connected)
+  const version = await ifSuccessful(jetstreamVersion(api.with({timeout})), connected)
   return serverHas(version, 'snapshotWindow')
 }

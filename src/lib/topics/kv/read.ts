@@ -1,5 +1,6 @@
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {findSimilarIgnoringCase} from '#core/base/flag-words.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -77,8 +78,8 @@ export async function readShownValue(
     if (!(error instanceof CliError)) throw error
     if (error.exitCode !== ExitCode.Timeout && !isTemporary(error)) throw error
     if (error instanceof LargeResponseError) throw error
-    const found = await awaitEntry(assumed, getFromReplica(api, assumed.stream, query)).catch(
-      () => undefined,
+    const found = await ifSuccessful(
+      awaitEntry(assumed, getFromReplica(api, assumed.stream, query)),
     )
     // A replica that is behind cannot show that a key is missing.
     if (found?.key !== key || found.operation !== 'PUT') throw error
@@ -89,7 +90,7 @@ export async function readShownValue(
 /** For a user who may not read the settings: the bucket, if it has a key under another bucket's name. */
 async function findAsMirror({api, name, stream, prefix}: Bucket, key: string) {
   const query = {last_by_subj: `$KV.*.${key}`}
-  const message = await getFromReplica(api.asOptional, stream, query).catch(() => undefined)
+  const message = await ifSuccessful(getFromReplica(api.asOptional, stream, query))
   const found = message?.frame.subject.slice(0, -key.length)
   return found && found !== prefix ? Bucket.assume(api, name, found) : undefined
 }

@@ -1,4 +1,5 @@
 import {NotFoundError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {formatOrigin} from '#core/jetstream/api/domains.ts'
@@ -47,7 +48,7 @@ export async function inspectKey(
   } catch (error) {
     if (!(error instanceof NotFoundError)) throw error
     // Finding a hint costs requests, which are wasted if stderr is /dev/null.
-    const hint = !isStderrDiscarded() && (await error.findHint?.().catch(() => undefined))
+    const hint = !isStderrDiscarded() && error.findHint && (await ifSuccessful(error.findHint()))
     reporter.notice(hint ? `${error.message}; ${hint}` : error.message)
     return {bucket, revisions, mayHaveValue: false, isStateKnown: true}
   }

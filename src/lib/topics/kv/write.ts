@@ -2,6 +2,7 @@
 // A write can expect a revision of the key, and causes a conflict if the key is at another one.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {ApiError, isWrongSequence} from '#core/jetstream/api/api-error.ts'
@@ -150,7 +151,7 @@ async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
   // A long marker TTL gives watchers time to see an expiry. But in a bucket with a history, no key
   // can expire sooner than the marker TTL, so a short one is suggested there.
   const markerTtl = info?.config.max_msgs_per_subject === 1 ? '1h' : '1s'
-  const mayServerSupportTtl = await jetstreamHas(api, 'messageTtl').catch(() => true)
+  const mayServerSupportTtl = await ifSuccessful(jetstreamHas(api, 'messageTtl'), true)
   const hint = mayServerSupportTtl
     ? `allow it: ${shellLine`nats kv edit ${name} --marker-ttl ${markerTtl}`}`
     : `that needs nats-server 2.11: update the server, or omit the TTL`

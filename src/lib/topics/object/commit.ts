@@ -3,6 +3,7 @@
 // fails.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -72,7 +73,7 @@ export async function commit(
       if (!isConflict && !unknownOutcome) throw error
     }
 
-    const found = await getMetaBySubject(api, bucket, subject).catch(() => undefined)
+    const found = await ifSuccessful(getMetaBySubject(api, bucket, subject))
     // It was stored, but the acknowledgement was lost.
     if (found?.meta && isSameVersion(found.meta, meta)) return {...found, meta}
 

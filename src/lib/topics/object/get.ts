@@ -1,11 +1,13 @@
 // A download is written to a temporary file, which replaces the target once it is verified.
 // Normally that file is removed after a failure. With --continue it is a `PartFile`, which is kept
 // for the next download. Pipes and devices cannot be replaced, and are written directly.
+
 import {createHash} from 'node:crypto'
 import {constants, rmSync, type Stats, writeSync} from 'node:fs'
 import {type FileHandle, open, realpath, utimes} from 'node:fs/promises'
 import {dirname, posix, resolve} from 'node:path'
 import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {quote} from '#core/base/text.ts'
 import {parseTime} from '#core/base/units.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -133,7 +135,7 @@ async function downloadViaTemporaryFile(
   const {resume = false, ignoreDigest} = options
 
   // A symbolic link is kept, and its target replaced.
-  const path = await realpath(target.path).catch(() => target.path)
+  const path = await ifSuccessful(realpath(target.path), target.path)
   // Checks the nuid, which becomes part of a file name.
   getCheckedChunkSubject(meta)
   const draft = chooseDraft(path, NEW_FILE_MODE)
@@ -236,7 +238,7 @@ async function restoreTime(path: string, {metadata}: ObjectMeta): Promise<void> 
   // A Date only has milliseconds, so the fraction of the second is taken from the text.
   const fraction = Number(/\.\d+/.exec(text)?.[0] ?? 0)
   const seconds = Math.floor(time.getTime() / 1000) + fraction
-  await utimes(path, new Date(), seconds).catch(() => {})
+  await ifSuccessful(utimes(path, new Date(), seconds))
 }
 
 /**

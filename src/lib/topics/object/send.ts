@@ -1,5 +1,6 @@
 import {createHash} from 'node:crypto'
 import {CliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -115,7 +116,7 @@ export class ChunkSender {
    * chunk with an unknown outcome is neither: the server can still store it later.
    */
   async settle(ms: number): Promise<boolean> {
-    const areAllAnswered = await this.publisher.answeredAll(ms).catch(() => false)
+    const areAllAnswered = await ifSuccessful(this.publisher.answeredAll(ms), false)
     return areAllAnswered && !this.isOutcomeUnknown
   }
 

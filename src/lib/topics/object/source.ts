@@ -2,6 +2,7 @@ import type {BigIntStats} from 'node:fs'
 import {type FileHandle, open} from 'node:fs/promises'
 import {addAbortSignal, type Readable} from 'node:stream'
 import {CliError, UsageError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {formatNanoTime} from '#core/base/units.ts'
 import {isMissing} from '#core/os/files.ts'
 
@@ -149,7 +150,7 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
         yield block
       }
     } finally {
-      await next.catch(() => {})
+      await ifSuccessful(next)
     }
 
     const after = await file.stat({bigint: true})

@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {delay} from '#core/base/timer.ts'
 import {flushWithin, RECONNECT_HINT, waitForConnection} from '#core/connection/flush.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -72,7 +73,7 @@ export class Publisher {
       }
     } catch (error) {
       // The messages before the error still count if the server confirms them.
-      await this.confirmSent().catch(() => {})
+      await ifSuccessful(this.confirmSent())
       if (!signal.aborted) throw error
     }
 

@@ -2,7 +2,9 @@
 // acknowledgement or a refusal. Without --keep-going the first refusal stops the sending, but the
 // messages in flight can still be stored. A schedule would delete the messages of its subject, so
 // `ScheduleGuard` has the server refuse it if there are any, and decides whether to send it again.
+
 import {CliError, ExitCode, toCliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {delay, untilAborted} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -102,7 +104,7 @@ export async function publishToStream(
 /** For --schedule-after: how far (ms) the server's clock is ahead. The destination is in the same stream. */
 async function measureClockOffset(api: JetStreamApi, flags: PublishFlags): Promise<number> {
   if (flags['schedule-after'] === undefined) return 0
-  const [stream] = await streamNames(api.asOptional, flags['schedule-dest']).catch(() => [])
+  const [stream] = await ifSuccessful(streamNames(api.asOptional, flags['schedule-dest']), [])
   return stream ? (await readServerTime(api, stream)) - Date.now() : 0
 }
 

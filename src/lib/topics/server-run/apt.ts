@@ -1,6 +1,7 @@
 import {mkdir, readdir, readFile, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {newestVersion} from './find.ts'
 import {runTool} from './processes.ts'
 
@@ -138,7 +139,7 @@ export async function debianSource(folder = '/etc/apt'): Promise<AptSource | und
 
 async function readSources(folder: string): Promise<AptSource[]> {
   const parts = join(folder, 'sources.list.d')
-  const names = (await readdir(parts).catch(() => [])).sort().map((name) => join(parts, name))
+  const names = (await ifSuccessful(readdir(parts), [])).sort().map((name) => join(parts, name))
 
   // Apt ignores files with other extensions.
   const files = [join(folder, 'sources.list'), ...names].filter((name) =>
@@ -146,7 +147,7 @@ async function readSources(folder: string): Promise<AptSource[]> {
   )
 
   const read = async (file: string) => {
-    const text = await readFile(file, 'utf8').catch(() => '')
+    const text = await ifSuccessful(readFile(file, 'utf8'), '')
     return file.endsWith('.list') ? parseLines(text) : parseStanzas(text)
   }
 

@@ -2,6 +2,7 @@ import {once} from 'node:events'
 import {type AddressInfo, createServer} from 'node:net'
 import {join} from 'node:path'
 import {CliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {poll} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
@@ -165,7 +166,7 @@ const fetchPages = <Page>(servers: ClusterServer[], page: string): Promise<Page[
     servers.map(async ({httpUrl}) => {
       // The `fetch` of the executable would send these requests to HTTP_PROXY.
       const options = {timeout: PAGE_TIMEOUT_MS, signal: new AbortController().signal}
-      const response = await getPage(new URL(`${httpUrl}/${page}`), options).catch(() => undefined)
+      const response = await ifSuccessful(getPage(new URL(`${httpUrl}/${page}`), options))
       return (response?.status === 200 ? parsePlainJson(response.text) : {}) as Page
     }),
   )

@@ -2,6 +2,7 @@ import {execFile} from 'node:child_process'
 import {readdir} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
 import {UsageError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {compareVersions, parseVersion} from '#core/base/versions.ts'
 import {isExecutable} from '#core/os/file-types.ts'
 import {ownCache, programFile, unixPaths} from '#core/os/platform.ts'
@@ -43,7 +44,7 @@ export async function findCached(
   env: Environment = process.env,
 ): Promise<string | undefined> {
   const folder = cacheFolder(env)
-  const entries = await readdir(folder).catch(() => [])
+  const entries = await ifSuccessful(readdir(folder), [])
   const installed = entries.filter(
     (version) => /^\d/.test(version) && isExecutable(join(folder, version, BINARY)),
   )

@@ -4,6 +4,7 @@ import {mkdtemp, readdir, readFile, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {CliError, isOutOfFiles} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {poll} from '#core/base/retry.ts'
 import {backgroundSpawnOptions} from '#core/os/platform.ts'
@@ -246,7 +247,7 @@ async function waitForPorts(
 ): Promise<Ports> {
   const read = async (): Promise<Ports | undefined> => {
     const file = (await readdir(folder)).find((name) => name.endsWith('.ports'))
-    const text = file ? await readFile(join(folder, file), 'utf8').catch(() => '') : ''
+    const text = file ? await ifSuccessful(readFile(join(folder, file), 'utf8'), '') : ''
     // The file may be incomplete.
     return text.trimEnd().endsWith('}') ? (parsePlainJson(text) as Ports) : undefined
   }

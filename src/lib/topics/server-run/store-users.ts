@@ -1,8 +1,10 @@
 // Finds the running server that uses a store, a folder with JetStream data. nats-server does not
 // lock its store, and closes its files when it is idle. So besides open files, this reads the
 // arguments and configurations of the running servers.
+
 import {readdirSync, readFileSync, readlinkSync, statSync} from 'node:fs'
 import {basename, isAbsolute, join} from 'node:path'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {SYSTEM} from '#core/os/platform.ts'
 import type {Origin} from './config-file.ts'
 import {readConfiguredStore} from './configured-store.ts'
@@ -114,7 +116,7 @@ async function listWithTools(isServer: IsServer): Promise<ServerProcess[]> {
     const [pid = '', program = '', ...args] = line.trim().split(/ +/)
     if (!isServer(program)) continue
 
-    const files = await runTool('lsof', ['-nP', '-Ffn', '-p', pid]).catch(() => '')
+    const files = await ifSuccessful(runTool('lsof', ['-nP', '-Ffn', '-p', pid]), '')
     // For each file, lsof prints a line `fDESCRIPTOR` and a line `nPATH`.
     const cwd = /^fcwd\nn(.*)/m.exec(files)?.[1] ?? '/'
     const openFiles = files.match(/(?<=^n)\/.*/gm) ?? []

@@ -1,4 +1,5 @@
 import type {Msg, NatsConnection, Subscription} from '@nats-io/nats-core'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {delay} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {encodeHeaders, fromMsg, type Message} from '#core/message/headers.ts'
@@ -104,7 +105,7 @@ class Responder {
   private async receive(isFirst: boolean): Promise<void> {
     const {signal, onReady} = this.options
     const subscription = this.subscribe()
-    const drain = () => void subscription.drain().catch(() => {})
+    const drain = () => void ifSuccessful(subscription.drain())
     signal.addEventListener('abort', drain)
     void this.expired.then(() => subscription.unsubscribe())
 

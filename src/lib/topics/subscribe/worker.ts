@@ -5,7 +5,9 @@
 //   jobs, including those of messages that are on their way.
 // - It abandons the jobs, after an interrupt or a call of `stop`: it kills the program, and
 //   acknowledges no further message.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Variables} from '#core/connection/inheritance.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
@@ -127,7 +129,7 @@ export class Worker implements MessageSink {
   /** Ends a running program, and does not acknowledge its message. */
   async stop(): Promise<void> {
     this.stopCalled.abort()
-    await this.working?.catch(() => {})
+    if (this.working) await ifSuccessful(this.working)
     this.output.close()
   }
 

@@ -5,6 +5,7 @@
 
 import {createInbox, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {tryJson} from '#core/base/json.ts'
 import {firstVersion, serverHas} from '#core/base/server-versions.ts'
@@ -62,7 +63,7 @@ export async function traceMessage(
     nc.publish(subject, data, {headers: encodedHeaders(block)})
     const hops = latest.waitForHops(refused.failed)
     // The trace reports missing permissions.
-    nc.flush().catch(() => {})
+    ifSuccessful(nc.flush())
     return hops
   }
 

@@ -1,6 +1,8 @@
 // A server that gets a password, a token or the JWT of a bearer can log in with it elsewhere. So a
 // context that is only selected sends these only to the hosts that it lists.
+
 import {followsGoClient} from '#core/base/compat.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {isSameHost, type Server} from '#core/wire/server.ts'
 import {readExecSession} from '../context-store/exec.ts'
 import {parseUnusedServers} from '../settings/servers.ts'
@@ -46,6 +48,6 @@ async function isLoginByItself(name: (typeof SECRETS)[number], settings: Setting
 
   const {credentialClaims} = await import('./credentials.ts')
   // Connecting reports why the JWT cannot be read.
-  const claims = await credentialClaims(settings[name]!, name).catch(() => undefined)
+  const claims = await ifSuccessful(credentialClaims(settings[name]!, name))
   return claims?.nats?.bearer_token === true
 }

@@ -1,5 +1,6 @@
 // The times of messages, pauses and schedules are those of the server. If an age or a delay counted
 // from a wrong local clock, it would skip messages, or be over at once.
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {serverClock} from '#core/output/human.ts'
 import type {JetStreamApi} from './api.ts'
 import {streamSettings} from './streams.ts'
@@ -16,7 +17,5 @@ export async function readServerTime(
   recent?: {ts?: string},
 ): Promise<number> {
   // The requests that follow report any error.
-  return serverClock(
-    recent ?? (await streamSettings(api.asOptional, stream).catch(() => undefined)),
-  )
+  return serverClock(recent ?? (await ifSuccessful(streamSettings(api.asOptional, stream))))
 }

@@ -1,6 +1,7 @@
 // What the connected server says about itself is a guess, which must not become a refusal. A leaf
 // node can pass requests on to a cluster, and a single server can have the name of a cluster.
 
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {JetStreamApi} from './api.ts'
 import {ifFound} from './api-error.ts'
 
@@ -18,5 +19,5 @@ export async function probeCluster(api: JetStreamApi): Promise<boolean | undefin
   if (api.ownServer?.connect_urls?.length) return true
   // A cluster lists no consumers for a missing stream, and a single server reports an error.
   const listing = ifFound(api.asOptional.request('CONSUMER.LIST.nats-cluster-probe'))
-  return listing.then((list) => list !== undefined).catch(() => undefined)
+  return ifSuccessful(listing.then((list) => list !== undefined))
 }

@@ -4,6 +4,7 @@
 // also among its items, with only their configuration. Such an item is called offline.
 
 import {createLimiter, forEachConcurrently, type Limiter} from '#core/base/concurrent.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '#core/base/limits.ts'
@@ -146,7 +147,7 @@ const SECOND_REQUEST_MS = 1000
  */
 async function completeListing(api: JetStreamApi, stream: string, listed: Listing<Json>) {
   const lookupApi = api.asIfPermitted
-  const names = await consumerNames(lookupApi, stream).catch(() => undefined)
+  const names = await ifSuccessful(consumerNames(lookupApi, stream))
   const listing = withoutDeleted(listed, names)
   const known = new Set(listing.items.filter(isObject).map(readConsumer).map(findListedName))
   const lacking = (names ?? listing.missing).filter(

@@ -6,6 +6,7 @@
 
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
@@ -295,7 +296,7 @@ export async function listReachableStreams(
   )
   const names =
     listed.missing.length > 0 || listed.isPaged
-      ? await streamNames(api.asIfPermitted, subject).catch(() => undefined)
+      ? await ifSuccessful(streamNames(api.asIfPermitted, subject))
       : undefined
   const listing = withoutDeleted(listed, names)
   const unreachable = new Map(listUnreachable(listing))

@@ -7,6 +7,7 @@
 // may wait. So pages are requested one at a time, and again only if they were lost: after a
 // reconnect or a leader change, and in a cluster also once if a page is overdue.
 
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {type Integer, integerOrZero, plus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {hasWildcard, MAX_SUBJECT_LENGTH} from '#core/message/subject.ts'
@@ -191,10 +192,9 @@ function createLostResponseCheck(api: JetStreamApi, subject: string, knownInfo?:
 
     const leaderBefore = lastLeader
     const canRepeat = false
-    const info = await api
-      .request(subject, undefined, REPEAT_MS, canRepeat)
-      .then(readStreamInfo)
-      .catch(() => undefined)
+    const info = await ifSuccessful(
+      api.request(subject, undefined, REPEAT_MS, canRepeat).then(readStreamInfo),
+    )
     lastLeader = info && identifyLeader(info)
     if (!info) return false
 

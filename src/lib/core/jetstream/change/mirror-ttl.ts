@@ -1,13 +1,14 @@
 // A mirror answers direct gets for its origin. Without a marker, it does not learn that a key has
 // expired there.
+
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type StreamConfig, streamSettings} from '../api/streams.ts'
 import {KV, toBucketName} from '../bucket/kind.ts'
-import {ifSuccessful} from '../hints/failure.ts'
 import {toOriginApi} from '../loss/origins.ts'
 
 /**

@@ -1,6 +1,8 @@
 // Settings that servers accept, but that can hardly be meant. `add`, `edit`, `copy`, `apply` and
 // `lint` warn about them.
+
 import {findSimilarIgnoringCase} from '#core/base/flag-words.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {formatNanoseconds, NS_PER_MS, NS_PER_SECOND} from '#core/base/units.ts'
@@ -13,7 +15,6 @@ import {listStoredSubjects, type StreamConfig, streamSettings} from '../api/stre
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import type {Fields} from '../config/fields.ts'
 import {STREAM_FIELDS} from '../config/stream-fields.ts'
-import {ifSuccessful} from '../hints/failure.ts'
 
 export type UnlikelySetting = {
   field: string

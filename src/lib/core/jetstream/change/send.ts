@@ -4,6 +4,7 @@
 // its value, the request is sent again with another one.
 
 import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {firstVersion} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
 import {parseNanoseconds} from '#core/base/units.ts'
@@ -30,7 +31,6 @@ import {
 import {CONSUMER_FIELDS, deriveConsumer} from '../config/consumer-fields.ts'
 import {isZero, listRequiredFeatures, sameValue} from '../config/fields.ts'
 import {toUpdatedConfig} from '../config/metadata.ts'
-import {ifSuccessful} from '../hints/failure.ts'
 import {checkSameStream} from './compare.ts'
 import {AccountDefaults, reportChosen} from './complete.ts'
 import {checkReplicaChange} from './single-server.ts'

@@ -2,8 +2,10 @@
 // not consume the messages that it never reads. Messages that were written together form a block. A
 // block stays in `waitingForReader` until it counts as read, which can only be estimated. Its
 // acknowledgements are then sent, and it stays in `unconfirmed` until the server has answered.
+
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
 import {counted} from '#core/output/human.ts'
@@ -135,11 +137,9 @@ export class Acknowledger {
   /** Acknowledges messages unless the reader of stdout exits and leaves them unread. */
   sendWhenRead(block: AckBlock): void {
     const {waitingForReader} = this
-    const sending: Promise<void> = this.waitUntilRead(block)
-      .then(() => this.send(block.replies))
-      // If the output is closed, the messages stay unacknowledged.
-      .catch(() => {})
-      .finally(() => waitingForReader.delete(sending))
+    const sending: Promise<void> = ifSuccessful(
+      this.waitUntilRead(block).then(() => this.send(block.replies)),
+    ).finally(() => waitingForReader.delete(sending))
     waitingForReader.add(sending)
   }
 

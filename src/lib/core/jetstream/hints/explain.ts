@@ -4,7 +4,9 @@
 // BENCH_HINTS, HINT_FINDERS (with a request) or PUBLISH_HINTS (without one). The errors for no
 // response and no leader (ClusterNotAvail) have a general hint, which a cause that is found
 // replaces.
+
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {SEE_LIMITS} from '../api/account-limits.ts'
 import {type FailedRequest, findFailedRequest} from '../api/api.ts'
@@ -15,7 +17,6 @@ import {AckTimeoutError} from '../publish/outcome.ts'
 import {explainNoResponders, findOutage, findPublishOutage, START_SERVERS} from './availability.ts'
 import {explainInvalidStream, explainWorkQueue} from './configuration.ts'
 import {
-  ifSuccessful,
   inTime,
   isBenchmark,
   type RequestFailure,

@@ -1,3 +1,4 @@
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import type {JetStreamApi} from '../api/api.ts'
 
@@ -25,11 +26,7 @@ export const TIMEOUT_MS = 1000
 
 /** Returns undefined if the response is late or an error. */
 export const inTime = <T>(response: Promise<T>): Promise<T | undefined> =>
-  waitAtMost(TIMEOUT_MS, response).catch(() => undefined)
-
-/** For requests without which there is no hint: they may take the whole timeout. */
-export const ifSuccessful = <T>(response: Promise<T>): Promise<T | undefined> =>
-  response.catch(() => undefined)
+  ifSuccessful(waitAtMost(TIMEOUT_MS, response))
 
 export const RESERVED = 'even an empty stream reserves its whole size limit'
 

@@ -1,6 +1,7 @@
 // The size limit of a stream (`max_bytes`) reserves that much storage of the account and the
 // server, even while the stream is empty. So a stream can be refused for what other streams have
 // reserved, or for what is really stored. These hints tell the two apart, and suggest a limit.
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {serverHas} from '#core/base/server-versions.ts'
 import {bytes} from '#core/output/human.ts'
 import {
@@ -16,15 +17,7 @@ import {isOnline} from '../api/offline.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion} from '../api/requirements.ts'
 import {findReservable} from '../api/reservation.ts'
 import {listReachableStreams, type StreamConfig} from '../api/streams.ts'
-import {
-  either,
-  ifSuccessful,
-  isBenchmark,
-  isRestore,
-  isUpdate,
-  RESERVED,
-  type RequestFailure,
-} from './failure.ts'
+import {either, isBenchmark, isRestore, isUpdate, RESERVED, type RequestFailure} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 
 type Backup = {config: StreamConfig; state?: {bytes?: number}}

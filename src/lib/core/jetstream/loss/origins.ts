@@ -1,4 +1,5 @@
 import {CliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {maxInteger, minInteger, minus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {ifFound} from '../api/api-error.ts'
@@ -19,7 +20,6 @@ import {
 } from '../api/streams.ts'
 import {sameValue} from '../config/fields.ts'
 import {mirrorProblems} from '../health/mirror.ts'
-import {ifSuccessful} from '../hints/failure.ts'
 import {estimateTemporaryConsumer} from './consumers.ts'
 import {type CopyOrigin, estimateCopies} from './copies.ts'
 

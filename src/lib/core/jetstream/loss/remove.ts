@@ -1,4 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {bytes, counted} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {isNotFound, isOffline, isTemporary, isUnreachable} from '../api/api-error.ts'
@@ -57,7 +58,7 @@ async function isNameReserved(api: JetStreamApi, name: string): Promise<boolean>
   const server = api.connection.info
   // A single server that answers the API itself has no such names.
   if (server?.jetstream && !server.cluster && !api.isForeign) return false
-  const names = await api.optional((api) => streamNames(api)).catch(() => undefined)
+  const names = await ifSuccessful(api.optional((api) => streamNames(api)))
   return names?.includes(name) ?? false
 }
 

@@ -1,4 +1,5 @@
 import {CliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import {getLink} from '#core/wire/link.ts'
@@ -279,9 +280,9 @@ async function findIds(
     const sequences = Array.from({length: FETCH_COUNT}, (_, i) => plus(first, i)).filter(
       (seq) => seq < before,
     )
-    const messages = await Promise.all(
-      sequences.map((seq) => getMessage(api.asOptional, stream, {seq})),
-    ).catch(() => undefined)
+    const messages = await ifSuccessful(
+      Promise.all(sequences.map((seq) => getMessage(api.asOptional, stream, {seq}))),
+    )
     if (!messages) break
 
     for (const message of messages) {

@@ -2,8 +2,10 @@
 // cannot store a duplicate. A message whose attempt has failed or got no answer is held, and no new
 // one is sent meanwhile. Once all messages in flight are held, the recovery sends them again or
 // refuses them.
+
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, toCliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {setCheckInterval} from '#core/base/timer.ts'
 import {RECONNECT_HINT} from '#core/connection/flush.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -235,7 +237,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     // The server reports permission violations before it answers this PING.
     queueMicrotask(() => {
       this.isPingScheduled = false
-      connection.flush().catch(() => {})
+      ifSuccessful(connection.flush())
     })
   }
 

@@ -1,4 +1,5 @@
 import {CliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {parseInteger} from '#core/base/integers.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {headerBlock} from '#core/wire/internals.ts'
@@ -51,7 +52,7 @@ const LOST_PULL_CHECK_MS = 1000
 async function pullUntilReceived(api: JetStreamApi, stream: string, consumer: string) {
   const first = pull(api, stream, consumer)
   const repeatIfLost = async () => {
-    const info = await consumerInfo(api.asOptional, stream, consumer).catch(() => undefined)
+    const info = await ifSuccessful(consumerInfo(api.asOptional, stream, consumer))
     const isLost = info?.delivered?.consumer_seq === 0 && info.num_waiting === 0
     return isLost ? pull(api, stream, consumer) : first
   }

@@ -2,6 +2,7 @@
 // direct get. Through a leaf node, a response above `max_payload` closes the connection, so
 // `LeafGetter` then chooses a request whose response fits.
 
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -98,7 +99,7 @@ class DirectFallback {
     if (!subject.startsWith('STREAM.MSG.GET.')) return false
     if (this.isPossible) return true
 
-    const state = await stateFromLeader(this.api.asIfPermitted, this.stream).catch(() => undefined)
+    const state = await ifSuccessful(stateFromLeader(this.api.asIfPermitted, this.stream))
     this.isPossible = Boolean(state?.leader && state.allowsDirect)
     return false
   }

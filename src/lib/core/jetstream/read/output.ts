@@ -1,3 +1,4 @@
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {dateTime} from '#core/output/human.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import {type Styles, styled, styles} from '#core/output/sanitize.ts'
@@ -33,7 +34,7 @@ export async function writeMessages<T>(
   const work = Promise.race([read(receiver), output.failed])
   const result = await (follow ? output.untilReaderExits(work) : work).catch(async (error) => {
     // The error says how far reading got, so these messages must not stay in the buffer.
-    await output.end().catch(() => {})
+    await ifSuccessful(output.end())
     throw error
   })
   await output.end()

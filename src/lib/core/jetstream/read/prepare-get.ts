@@ -1,3 +1,4 @@
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {toStreamSummary} from '../api/stream-state.ts'
 import {infoFromAnyReplica, isFromLeader} from '../api/streams.ts'
@@ -20,7 +21,12 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
   const sendsInAdvance = !api.hasMinimalRequests && !mayDisconnectLeaf(api, query)
   const direct = sendsInAdvance ? sendDirect({api, stream}, query) : undefined
   // The errors of both gets are handled by the `Getter`, if it needs their responses at all.
-  const directFindsNothing = direct?.then((message) => !message).catch(() => false)
+  const directFindsNothing =
+    direct &&
+    ifSuccessful(
+      direct.then((message) => !message),
+      false,
+    )
 
   const subject = 'last_by_subj' in query ? query.last_by_subj : undefined
   const infoRequest = api

@@ -1,4 +1,5 @@
 import {closeSync} from 'node:fs'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {delay} from '#core/base/timer.ts'
 import {findPipe} from '#core/os/pipes.ts'
 import {reopenPipe} from '#core/os/platform.ts'
@@ -115,9 +116,9 @@ function watchWithBun(fd: number, exited: () => void): () => void {
       },
     },
   })
-  socket.then((opened) => opened.unref()).catch(() => {})
+  ifSuccessful(socket.then((opened) => opened.unref()))
   return () => {
     isStopped = true
-    socket.then((opened) => opened.end()).catch(() => {})
+    ifSuccessful(socket.then((opened) => opened.end()))
   }
 }

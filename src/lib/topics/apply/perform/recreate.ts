@@ -1,5 +1,6 @@
 import {isDeepStrictEqual} from 'node:util'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {type Integer, maxInteger, plus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -198,7 +199,7 @@ async function createConsumers(
     const create = (config: Json) =>
       retryUntil(api, deadline, () => putConsumer(api, stream, config, announcement))
     await create(after).catch(async (error) => {
-      const restored = before && (await create(before).catch(() => undefined))
+      const restored = before && (await ifSuccessful(create(before)))
       const result = restored ? 'has its old configuration' : 'is deleted'
       failed.push(
         `consumer ${name} ${result}, because it could not be created again: ${describeError(error).message}`,

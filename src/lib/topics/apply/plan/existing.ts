@@ -1,4 +1,5 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Json} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -29,7 +30,7 @@ export async function readExisting(api: JetStreamApi, wanted: Wanted): Promise<E
   // If JetStream lists a stream that does not answer, only the servers of that stream are down.
   let names: Promise<string[]> | undefined
   const isListed = async (name: string) => {
-    names ??= streamNames(api.asIfPermitted).catch(() => [])
+    names ??= ifSuccessful(streamNames(api.asIfPermitted), [])
     return (await names).includes(name)
   }
 

@@ -1,4 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {type ConfigFile, readConfigFile} from '#core/jetstream/change/config-file.ts'
 import {type Fields, listInvalidFields, listUnknownFields} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
@@ -35,7 +36,7 @@ export async function readEditFile(
     listUnknownFields(config, fields).length + listInvalidFields(config, fields).length === 0
   // JSON that is not a valid configuration can be a file of `apply`. If it is not that either, it
   // is returned as a configuration, whose fields are checked later.
-  return isValid ? file : readManifest(path, fields, names, reporter).catch(() => file)
+  return isValid ? file : ifSuccessful(readManifest(path, fields, names, reporter), file)
 }
 
 /** As with `apply`, the fields that the file leaves out keep their values. */

@@ -14,6 +14,7 @@
 
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {type CliError, describeError, NotFoundError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {maxOfList} from '#core/base/integers.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
@@ -454,7 +455,7 @@ class RunningBenchmark {
     if (this.stoppedAt === undefined) return finished
 
     const left = Math.max(0, this.stoppedAt + STOPPED_WAIT_MS - clock())
-    return (await waitAtMost(left, finished).catch(() => false)) ?? false
+    return (await ifSuccessful(waitAtMost(left, finished), false)) ?? false
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

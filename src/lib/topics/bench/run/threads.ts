@@ -1,6 +1,7 @@
 import {availableParallelism} from 'node:os'
 import {join} from 'node:path'
 import {Worker} from 'node:worker_threads'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {withSecretsForThread} from '#core/connection/login/embed.ts'
 import type {RunOrder} from '../kinds/client-shares.ts'
@@ -124,7 +125,7 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   }
 
   async close(): Promise<void> {
-    await waitAtMost(CLOSE_MS, this.waitForAnswer('closed', {say: 'close'})).catch(() => {})
+    await ifSuccessful(waitAtMost(CLOSE_MS, this.waitForAnswer('closed', {say: 'close'})))
     await this.worker.terminate()
   }
 }

@@ -4,6 +4,7 @@
 
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -16,7 +17,7 @@ import {
 } from '#core/jetstream/api/consumers.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo, streamSettings} from '#core/jetstream/api/streams.ts'
-import {ifSuccessful, USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
+import {USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
 import {readDirectMessage} from '#core/jetstream/read/direct-message.ts'
 import {parseExactTime} from '#core/jetstream/read/position.ts'
 import {SILENT} from '#core/output/reporter.ts'

@@ -1,4 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {poll} from '#core/base/retry.ts'
 import {shellLine} from '#core/base/text.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
@@ -108,8 +109,7 @@ async function waitForReplicas(
   {api, reporter}: SetupContext,
 ): Promise<StreamInfo> {
   const {name, num_replicas: replicas = 1} = info.config
-  const read = async () =>
-    (await infoFromAnyReplica(api, name, RESPONSE_MS).catch(() => undefined))?.cluster
+  const read = async () => (await ifSuccessful(infoFromAnyReplica(api, name, RESPONSE_MS)))?.cluster
   const isReady = (cluster: StreamInfo['cluster']) => {
     const peers = listFollowers(cluster)
     const areCurrent = peers.length === replicas - 1 && peers.every(({current}) => current)

@@ -1,4 +1,5 @@
 import {isDenied} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
 import {ApiError, ifFound} from '#core/jetstream/api/api-error.ts'
@@ -90,7 +91,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
 
     // The run was interrupted while the subscriber waited, so no delivery has ended its last pause.
     if (!recorder.isDrained) recorder.pauses.record(clock() - tally.started)
-    inbox.close().catch(() => {})
+    ifSuccessful(inbox.close())
     this.acks.stopWaiting()
   }
 

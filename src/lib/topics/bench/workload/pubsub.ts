@@ -3,6 +3,7 @@
 // different servers, a subscription takes time to reach the others, and early messages would be
 // lost. So publishers first send probes, until the subscribers have got one from each.
 
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {poll} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
 import {clock} from '../measure/clock.ts'
@@ -27,7 +28,7 @@ const LOSS_TIMEOUT_MS = 2000
 /** Waits for missing messages, until they count as lost. */
 export async function waitForLate(client: BenchClient, run: ClientRun, isMissing: () => boolean) {
   // On a slow link, the messages that the server has for this client arrive before the PONG.
-  if (isMissing() && client.isConnected) await client.connection.flush().catch(() => {})
+  if (isMissing() && client.isConnected) await ifSuccessful(client.connection.flush())
   const start = clock()
   const isQuiet = () => clock() - Math.max(start, run.tally.ended) > LOSS_TIMEOUT_MS
   while (isMissing() && !isQuiet() && !run.isAbandoned) await delay(20)

@@ -1,5 +1,6 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
 import {CliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {PullRequests, planRequest, readPin} from '#core/jetstream/read/protocol/request.ts'
 import {type PullStatus, readStatus} from '#core/jetstream/read/protocol/status.ts'
@@ -72,7 +73,7 @@ export class PullInbox {
    */
   openAnew(pauseMs = 0): void {
     const {plan, client} = this.options
-    this.subscription?.drain().catch(() => {})
+    if (this.subscription) ifSuccessful(this.subscription.drain())
     const inbox = createInbox(inboxPrefix(client.connection))
     this.requests = new PullRequests(
       client.api,

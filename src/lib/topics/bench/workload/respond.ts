@@ -1,3 +1,4 @@
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {sendNow} from '#core/wire/connection.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
@@ -59,7 +60,7 @@ export class Responder implements Workload, Receiver<void> {
       if (pool.isEmpty) run.allReceived.resolve()
     }
     await withPeriodicCheck(endIfAllAnswered, client.waitForEndOfReceiving(run))
-    await client.connection.flush().catch(() => {})
+    await ifSuccessful(client.connection.flush())
     this.uncounted = 0
     this.firstSentAt = 0
     this.lastSentAt = 0

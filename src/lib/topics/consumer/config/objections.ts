@@ -1,6 +1,7 @@
 // While `consumer add` prompts, the answers so far are checked after each question. An objection is
 // something that the server will probably refuse, or that can hardly be meant: the question is
 // asked again, but the user can insist. Options that are certainly invalid throw instead.
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {findTierOrAccount} from '#core/jetstream/api/account-limits.ts'
 import {ifOnline} from '#core/jetstream/api/api-error.ts'
 import {listFilters, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
@@ -11,7 +12,6 @@ import type {Objection} from '#core/jetstream/change/answers.ts'
 import {findUnlikelyInConsumer} from '#core/jetstream/change/plausibility.ts'
 import {exceeds, listRefusals} from '#core/jetstream/change/refusal.ts'
 import {CONSUMER_RULES} from '#core/jetstream/change/refusals/consumer-rules.ts'
-import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {applyOptions, defaultConsumerConfig, type Place} from './build.ts'

@@ -3,6 +3,7 @@ import {createServer, type IncomingMessage, type Server, type ServerResponse} fr
 import {createServer as createSecureServer, type Server as SecureServer} from 'node:https'
 import type {AddressInfo} from 'node:net'
 import {describeError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {MAX_TIMER_MS, waitAtMost} from '#core/base/timer.ts'
 import {readNamedBytes} from '#core/os/files.ts'
 import {counted} from '#core/output/human.ts'
@@ -81,7 +82,7 @@ class Scraper {
   }
 
   async waitUntilIdle(): Promise<void> {
-    await this.running?.done.catch(() => {})
+    if (this.running) await ifSuccessful(this.running.done)
   }
 
   /** @param duration of the scrape, in milliseconds */

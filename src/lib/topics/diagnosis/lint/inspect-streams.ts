@@ -3,6 +3,7 @@
 
 import {createLimiter, forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {type JetStreamApi, readDomain} from '#core/jetstream/api/api.ts'
 import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
@@ -241,7 +242,7 @@ async function findTwins(api: JetStreamApi, {config}: StreamInfo, ours: string):
   )
 
   // A domain that cannot be reached is skipped.
-  return (await Promise.all(twins.map((twin) => twin.catch(() => [])))).flat()
+  return (await Promise.all(twins.map((twin) => ifSuccessful(twin, [])))).flat()
 }
 
 /**

@@ -1,6 +1,7 @@
 // While `stream add` prompts, the answers so far are checked after each question. An objection is
 // something that the server will probably refuse, or that can hardly be meant: the question is
 // asked again, but the user can insist. Options that are certainly invalid throw instead.
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {OLDEST_VERSION} from '#core/base/server-versions.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
@@ -15,7 +16,6 @@ import {AccountRoom} from '#core/jetstream/change/refusals/room.ts'
 import {STREAM_RULES} from '#core/jetstream/change/refusals/stream-rules.ts'
 import {checkConfig, sameValue} from '#core/jetstream/config/fields.ts'
 import {defaultStreamConfig, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
-import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {buildStream, type StreamOptions} from './flags.ts'
 

@@ -2,7 +2,9 @@
 // messages (`readDurable`). An `Intake` counts the messages and passes them on to the output.
 // A reader that does not acknowledge may never reach the last message: the consumer is blocked at
 // its max ack pending, and repeats messages after its ack wait.
+
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
@@ -18,7 +20,6 @@ import {isAtEnd} from '#core/jetstream/consume/look-up.ts'
 import {refuseIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
 import {Pull} from '#core/jetstream/consume/pull.ts'
 import {Push} from '#core/jetstream/consume/push.ts'
-import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {byServerClock} from '#core/jetstream/read/position.ts'
 import {deliverPolicy} from '#core/jetstream/read/temporary.ts'
 import {counted} from '#core/output/human.ts'

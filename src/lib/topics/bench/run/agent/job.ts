@@ -9,6 +9,7 @@
 
 import {deferred, type NatsConnection} from '@nats-io/nats-core'
 import {describeError} from '#core/base/errors.ts'
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {forwardTo, type Reporter} from '#core/output/reporter.ts'
 import {assignRoles, getRunDuration} from '../../kinds/client-shares.ts'
@@ -240,7 +241,7 @@ export class AgentJob {
     if (this.isEnding) return
 
     this.isEnding = true
-    const groups = (await this.connecting?.catch(() => [])) ?? []
+    const groups = this.connecting ? await ifSuccessful(this.connecting, []) : []
     for (const group of groups) group.stop()
 
     // Clients that do not stop in time end with their thread.

@@ -4,6 +4,7 @@
 // - Any other stream is foreign. Its losses get a warning. Purging it needs a yes, and so does a
 //   loss in one that the benchmark does not name.
 
+import {ifSuccessful} from '#core/base/if-successful.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {
@@ -133,7 +134,10 @@ async function findStoringStreams(api: JetStreamApi, plan: BenchmarkPlan): Promi
   const subject = toPublishedSubjectFilter(plan)
   const impatientApi = api.with({timeout: Math.min(MAX_WAIT_MS, api.timeout)})
   // An error or a timeout counts as no stream, because the server may have no JetStream.
-  const names = await impatientApi.safetyCheck((api) => streamNames(api, subject)).catch(() => [])
+  const names = await ifSuccessful(
+    impatientApi.safetyCheck((api) => streamNames(api, subject)),
+    [],
+  )
   if (!names?.length) return {names}
 
   const {readRoutes} = await import('#core/jetstream/loss/routes.ts')

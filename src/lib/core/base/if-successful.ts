@@ -1,0 +1,11 @@
+const BUGS = [TypeError, RangeError, ReferenceError]
+
+/**
+ * Resolves to `otherwise` if work fails that a command can do without, such as the request for a
+ * hint. The tests set THROW_IGNORED_BUGS to see bugs. For users, they must not hide the real error.
+ */
+export const ifSuccessful = <T, F = undefined>(work: Promise<T>, otherwise?: F): Promise<T | F> =>
+  work.catch((error) => {
+    if (process.env.THROW_IGNORED_BUGS && BUGS.some((bug) => error instanceof bug)) throw error
+    return otherwise as F
+  })
