@@ -20,30 +20,28 @@ export function truncate(text: string, length: number): string {
 export const quoteForShell = (word: string) =>
   /^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
+/** Adds flags to a command. If a name begins with a dash, it and the later ones follow `--`. */
+export function appendFlags(words: string[], flags: string[]): string[] {
+  const dashed = words.findIndex((word) => /^'?-/.test(word))
+  return dashed < 0 ? [...words, ...flags] : words.toSpliced(dashed, 0, ...flags, '--')
+}
+
 /**
  * Builds a command to suggest. Each value becomes one word for a shell, and a list one for each
- * item: shellLine`nats kv get ${bucket} ${key}`. If a name before the flags of a `nats` command
- * begins with a dash, it and the names after it follow `--` at the end.
+ * item: shellLine`nats kv get ${bucket} ${key}`. The flags of a `nats` command begin at the first
+ * one in the text.
  */
 export function shellLine(text: TemplateStringsArray, ...values: (Word | readonly Word[])[]) {
-  const words = values.map((value) => [value].flat().map(String).map(quoteForShell).join(' '))
-  const fill = (parts: readonly string[]) => String.raw({raw: parts}, ...words)
-  const line = fill(text)
+  const quoted = values.map((value) => [value].flat().map(String).map(quoteForShell).join(' '))
+  const hasDashedValue = values.some((value) => typeof value === 'string' && value[0] === '-')
+  if (!hasDashedValue || !text[0]!.startsWith('nats ')) return String.raw({raw: text}, ...quoted)
 
-  const flagsPart = text.findIndex((part) => part.includes(' -'))
-  const dashed = values
-    .slice(0, flagsPart < 0 ? undefined : flagsPart)
-    .findIndex(
-      (value, i) => typeof value === 'string' && value[0] === '-' && text[i]!.endsWith(' '),
-    )
-  if (dashed < 0 || !line.startsWith('nats ')) return line
-
-  const namesStart = fill(text.slice(0, dashed + 1)).length - 1
-  const namesEnd =
-    flagsPart < 0
-      ? line.length
-      : fill([...text.slice(0, flagsPart), text[flagsPart]!.split(' -')[0]!]).length
-  return `${line.slice(0, namesStart)}${line.slice(namesEnd)} --${line.slice(namesStart, namesEnd)}`
+  // NUL stands for each value, whose spaces must not split it.
+  const templates = text.join('\0').split(' ')
+  const words = templates.map((word) => word.replaceAll('\0', () => quoted.shift()!))
+  const firstFlag = templates.findIndex((word) => word.startsWith('-'))
+  const flags = firstFlag < 0 ? [] : words.splice(firstFlag)
+  return appendFlags(words, flags).join(' ')
 }
 type Word = string | number | bigint
 

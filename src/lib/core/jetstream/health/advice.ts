@@ -1,7 +1,7 @@
 // The type of all advice, and the advice about consumers that redeliver or are blocked.
 // test/commands/consumer/advice.long.test.ts follows each advised command with real workers.
 import {maxOfList} from '#core/base/integers.ts'
-import {shellLine} from '#core/base/text.ts'
+import {appendFlags, shellLine} from '#core/base/text.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 import {countRedeliveries, type Deliveries, isAcknowledging} from './consumer.ts'
@@ -18,16 +18,9 @@ export type Advice = {
 export const advise = (text: string, ...commands: string[][]): Advice =>
   commands.length > 0 ? {text, commands} : {text}
 
-/** Creates the words of a command. Names with a leading dash follow `--`. */
-export const adviceCommand = (
-  topic: string,
-  verb: string,
-  names: string[],
-  ...flags: string[]
-): string[] =>
-  names.some((name) => name.startsWith('-'))
-    ? [topic, verb, ...flags, '--', ...names]
-    : [topic, verb, ...names, ...flags]
+/** Creates the words of a command. */
+export const adviceCommand = (topic: string, verb: string, names: string[], ...flags: string[]) =>
+  appendFlags([topic, verb, ...names], flags)
 
 /** @param flags connection flags for each command */
 export const formatCommands = (commands: string[][], flags: string[] = []): string =>
