@@ -4,9 +4,13 @@ import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {pickModelFields} from '#core/system-api/conform.ts'
 import {leadsWithDeletion} from '#support/program/advice.ts'
 import {completeAdvice} from '#topics/diagnosis/lint/advice/complete.ts'
-import {findProblems, LINT_CHECKS, type StreamCheckName} from '#topics/diagnosis/lint/catalog.ts'
+import {
+  findProblems,
+  LINT_CHECKS,
+  type StreamCheckName,
+  withoutExplained,
+} from '#topics/diagnosis/lint/catalog.ts'
 import type {LintProblem} from '#topics/diagnosis/lint/checks/check.ts'
-import {mergeStoppedConsumers} from '#topics/diagnosis/lint/merge-stopped.ts'
 import {
   CONSUMER,
   createStreamFacts,
@@ -489,18 +493,14 @@ test('a consumer without a client names the limits that can refuse requests', ()
   )
 })
 
-test('a stopped worker is one finding', () => {
-  const behind = {check: 'behind', consumer: 'C', evidence: 'is 5 messages behind'} as const
-  const noClient = {check: 'no-client', severity: 'warning', consumer: 'C', evidence: ''} as const
-  const slow = {...behind, severity: 'warning', consumer: 'SLOW'} as const
+test('a stopped worker is one finding, unless its backlog is critical', () => {
+  const behind = {check: 'behind', severity: 'warning', consumer: 'C', evidence: ''} as const
+  const noClient = {...behind, check: 'no-client'} as const
+  const slow = {...behind, consumer: 'SLOW'}
+  expect(withoutExplained([noClient, behind, slow])).toEqual([noClient, slow])
 
-  expect(mergeStoppedConsumers([noClient, {...behind, severity: 'warning'}, slow])).toEqual([
-    noClient,
-    slow,
-  ])
-  expect(mergeStoppedConsumers([noClient, {...behind, severity: 'critical'}])).toEqual([
-    {...behind, severity: 'critical', evidence: 'has no active client, and is 5 messages behind'},
-  ])
+  const endangered = [noClient, {...behind, severity: 'critical'} as const]
+  expect(withoutExplained(endangered)).toEqual(endangered)
 })
 
 test('a higher max ack pending stays within the limit of the stream', () => {
@@ -705,9 +705,9 @@ test.each([
 test('a problem is left out if another check describes it better, but never a critical one', () => {
   const found = (consumer: object) => {
     const setup = createStreamFacts(STREAM_INFO as StreamInfo, [{...CONSUMER_INFO, ...consumer}])
-    return findProblems(setup, ['blocked', 'ack-pending', 'redelivered', 'ack-wait']).map(
-      ({check}) => check,
-    )
+    return withoutExplained(
+      findProblems(setup, ['blocked', 'ack-pending', 'redelivered', 'ack-wait']),
+    ).map(({check}) => check)
   }
 
   expect(found(redelivering(1))).toEqual(['redelivered'])

@@ -133,13 +133,18 @@ export function findProblems(
   const applicable = facts.stream.config.sealed
     ? checks.filter((check) => LINT_CHECKS[check].isAboutState || check === 'single-server')
     : checks
-  const found = applicable.flatMap((check) => {
+  return applicable.flatMap((check) => {
     const {find, severity} = LINT_CHECKS[check]
     return find(facts, {idle}).map((problem) => ({check, severity, ...problem}))
   })
+}
+
+/** Leaves out the warnings that another problem of the same stream describes better. */
+export function withoutExplained(found: LintFinding[]): LintFinding[] {
   const isExplained = ({check, consumer}: LintFinding) =>
     found.some(
-      (other) => other.check === LINT_CHECKS[check].explainedBy && other.consumer === consumer,
+      (other) =>
+        LINT_CHECKS[check].explainedBy?.includes(other.check) && other.consumer === consumer,
     )
   return found.filter((problem) => problem.severity === 'critical' || !isExplained(problem))
 }

@@ -37,11 +37,11 @@ import {
   SERVER_CHECKS,
   type StreamCheckName,
   type StreamOrAccountCheckName,
+  withoutExplained,
 } from './catalog.ts'
 import type {LintProblem} from './checks/check.ts'
 import {inspectStreams} from './inspect-streams.ts'
 import {mergeReplicaProblems} from './merge-replicas.ts'
-import {mergeStoppedConsumers} from './merge-stopped.ts'
 import type {StreamFacts} from './setup.ts'
 
 const STREAM_AND_ACCOUNT_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
@@ -130,7 +130,7 @@ async function lintStreams(
       limitedConsumers.push(...listLimitedConsumers(facts.stream.config.name, facts.consumers))
       accountLimits.addStream(facts.stream)
       const all = findProblems(facts, streamChecks, options)
-      const problems = mergeReplicaProblems(mergeStoppedConsumers(all), cluster)
+      const problems = mergeReplicaProblems(withoutExplained(all), cluster)
       for (const problem of problems) found.push({problem, facts})
     },
   )

@@ -20,8 +20,8 @@ export type LintCheck = {
   isAboutState?: boolean
   /** Whether the configuration is never useful, so that `add` and `edit` warn of it. */
   isAlwaysWrong?: boolean
-  /** Another check that describes the same warning better. */
-  explainedBy?: string
+  /** Other checks that describe the same warning better. A critical finding is always shown. */
+  explainedBy?: readonly string[]
   find: (facts: StreamFacts, options: FindOptions) => LintProblem[]
   /** The command of a finding that has none of its own. The default is `info`. */
   command?: (situation: Situation) => string[] | undefined

@@ -77,7 +77,7 @@ export const DELIVERY_CHECKS = {
     why: 'They deliver no new messages until their clients acknowledge some.',
     isAboutState: true,
     find: inState('blocked'),
-    explainedBy: 'ack-pending',
+    explainedBy: ['ack-pending'],
     command: showWaiting,
     advice: forConsumer((situation) => {
       const {consumer, has} = situation
@@ -103,7 +103,7 @@ export const DELIVERY_CHECKS = {
     generalAdvice: advise(
       'start the clients, and check in their logs which consumer and queue group they use, and whether it refuses their requests',
     ),
-    explainedBy: 'unused',
+    explainedBy: ['unused'],
   },
 
   redelivered: {
@@ -165,7 +165,7 @@ export const DELIVERY_CHECKS = {
       return {evidence, commands: adviseOnTimeouts(stream.config.name, consumer).commands}
     }),
     // This check only guesses at the cause: an expired ack wait cannot be observed.
-    explainedBy: 'redelivered',
+    explainedBy: ['redelivered'],
     advice: ({problem}) => [
       problem.commands ? advise('with a longer wait, retries come later') : LIMIT_BUFFERS_ADVICE,
     ],

@@ -177,6 +177,7 @@ export const POSITION_CHECKS = {
     why: 'Their messages are processed late, or deleted unread.',
     isAboutState: true,
     find: inState('behind'),
+    explainedBy: ['no-client', 'unused'],
     command: showWaiting,
     advice: (situation) => [
       // `forConsumer` does not know the server's own consumers, which are in `sourcing`.
