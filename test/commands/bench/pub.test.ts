@@ -22,7 +22,7 @@ test('NATS_COMPAT=go ignores --size beside --payload, and --filter beside --cons
   expect(JSON.parse(written.stdout).plan.size).toBe(3)
 
   const line = `bench js consume ${stream} --consumer C --filter ignored`
-  await nats.fails(line, 2, '--filter and --consumer cannot be combined')
+  await nats.fails(line, 2, '--consumer and --filter contradict each other')
   expect(await nats(line, options)).toMatchObject({
     code: 0,
     stderr: expect.stringContaining('--filter is ignored with --consumer'),
@@ -244,7 +244,7 @@ testRefusals('bench pub', [
   ['b --multisubject --multisubjectmax 10000001', '--multisubjectmax'],
   ['b --payload /nosuch/file', '--payload "/nosuch/file": there is no such file'],
   ['b --payload /', '--payload'],
-  ['b --payload package.json --size 10', '--size and --payload'],
+  ['b --payload package.json --size 10', '--payload and --size contradict'],
   ['b -H bad', 'header 1 has no colon'],
   ['b -H "a b:c"', 'the header name "a b"'],
   ['a..b', 'empty token'],

@@ -30,8 +30,10 @@ export async function checkFlags(
   warnings.forEach(reporter.report)
 
   if (command.redundantFlags.some((rule) => rule.flags.some((name) => name in flags))) {
-    const {dropOrRefuseRedundantFlags} = await import('./redundant.ts')
-    dropOrRefuseRedundantFlags(command.redundantFlags, flags, reporter)
+    const {dropOrRefuse, findRedundancies} = await import('./redundant.ts')
+    for (const found of findRedundancies(command.redundantFlags, flags)) {
+      dropOrRefuse(flags, found, reporter)
+    }
   }
   if (followsGoClient()) {
     const {warnOfDifferences} = await import('./go-differences.ts')

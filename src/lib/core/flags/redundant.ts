@@ -41,8 +41,8 @@ export type RedundantFlags = {
   needs?: {what: string; anyOf: string[]}
   /** The hint of the error. */
   why: string
-  /** A value that is accepted anyway: the default of the Go client, which scripts may pass. */
-  ignoredValue?: unknown
+  /** Values that count as if their flag were not given: defaults, which scripts may pass. */
+  defaults?: Flags
 }
 
 /** The `needs` of a rule, for a single flag. */
@@ -50,11 +50,11 @@ export const needFlag = (name: string) => ({what: `--${name}`, anyOf: [name]})
 
 function findRedundancy(
   flag: string,
-  {beside, needs, why, ignoredValue}: RedundantFlags,
+  {beside, needs, why, defaults = {}}: RedundantFlags,
   flags: Flags,
 ): Redundancy | undefined {
-  const isGiven = (name: string) => flags[name] !== undefined && flags[name] !== false
-  if (!isGiven(flag) || flags[flag] === ignoredValue) return undefined
+  const isGiven = (name: string) => ![undefined, false, defaults[name]].includes(flags[name])
+  if (!isGiven(flag)) return undefined
 
   const overridingFlag = beside?.find(isGiven)
   const hasEffect = (beside && !overridingFlag) || needs?.anyOf.some(isGiven)
@@ -71,16 +71,12 @@ function findRedundancy(
   }
 }
 
-/** Calls `dropOrRefuse` for each flag of a command line that has no effect. */
-export function dropOrRefuseRedundantFlags(
-  rules: readonly RedundantFlags[],
-  flags: Flags,
-  reporter: Reporter,
-): void {
+/** Finds each flag that has no effect. A flag that is removed meanwhile counts as not given. */
+export function* findRedundancies(rules: readonly RedundantFlags[], flags: Flags) {
   for (const rule of rules) {
     for (const flag of rule.flags) {
       const redundancy = findRedundancy(flag, rule, flags)
-      if (redundancy) dropOrRefuse(flags, redundancy, reporter)
+      if (redundancy) yield redundancy
     }
   }
 }

@@ -30,8 +30,7 @@ export const redundantFlags: RedundantFlags[] = [
     flags: ['report-top'],
     needs: {what: 'a report', anyOf: REPORTS},
     why: 'add --report-subjects or --report-subscriptions',
-    // Scripts for the Go client may pass its default.
-    ignoredValue: 10,
+    defaults: {'report-top': 10},
   },
   {
     flags: ['terminate-at-end'],

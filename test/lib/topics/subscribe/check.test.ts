@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import {UsageError} from '#core/base/errors.ts'
-import {dropOrRefuseRedundantFlags} from '#core/flags/redundant.ts'
+import {dropOrRefuse, findRedundancies} from '#core/flags/redundant.ts'
 import {refuseContradictions} from '#core/flags/usage.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {
@@ -68,7 +68,8 @@ describe('refused', () => {
     [[], {all: true}, 'no subject given'],
   ])('%j %j', (subjects, flags, message) => {
     const refused = expect(() => {
-      dropOrRefuseRedundantFlags(redundantFlags, flags, SILENT)
+      for (const found of findRedundancies(redundantFlags, flags))
+        dropOrRefuse(flags, found, SILENT)
       checkSubscribeFlags(subjects, flags)
     })
     refused.toThrow(UsageError)
