@@ -68,8 +68,9 @@ describe('refused', () => {
     [[], {all: true}, 'no subject given'],
   ])('%j %j', (subjects, flags, message) => {
     const refused = expect(() => {
-      for (const found of findRedundancies(redundantFlags, flags))
+      for (const found of findRedundancies(redundantFlags, flags)) {
         dropOrRefuse(flags, found, SILENT)
+      }
       checkSubscribeFlags(subjects, flags)
     })
     refused.toThrow(UsageError)
