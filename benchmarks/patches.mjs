@@ -7,14 +7,11 @@ import {compile} from '../scripts/build/compile.mjs'
 import {env, folder, median, startServer} from './lab.mjs'
 
 const ROUNDS = Number(process.env.ROUNDS ?? 200)
-const TABLE = 'stream subjects ORDERS'
 
 /** The command that gains most from each patch. */
 const COMMANDS = {
   oclif: 'pub greetings hello',
   nacl: 'auth nkey gen user',
-  'string-width': TABLE,
-  'table-layout': TABLE,
   histogram: 'bench pub greetings --msgs 1',
   nkeys: 'pub greetings hello',
 }
@@ -34,8 +31,6 @@ function time(program, line) {
 }
 
 const usual = compileWithout('none')
-time(usual, 'stream add ORDERS --subjects orders.* --defaults')
-time(usual, 'pub orders.{{Count}} hello --count 1000')
 
 console.log(`${ROUNDS} pairs of runs: the median time, and the median ratio without the patch\n`)
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(COMMANDS)

@@ -19,9 +19,6 @@ const PATCHES = {
   nacl: [[/^\.\/nacl(\.js)?$/, /@nats-io[\\/]nkeys/, 'nacl.cjs']],
   // src/lib/core/connection/login/credentials.ts loads nkeys only for a login that needs it.
   nkeys: [[/^\.\/nkeys(\.js)?$/, /@nats-io[\\/]nats-core/, 'no-nkeys.mjs']],
-  // cli-table3 measures each cell six times.
-  'string-width': [[/^string-width$/, /cli-table3/, 'string-width.cjs']],
-  'table-layout': [[/^\.\/layout-manager$/, /cli-table3/, 'table-layout.cjs']],
   histogram: [
     // 50 KB of WebAssembly, and a zlib in JavaScript.
     [/^\.\/wasm$/, /hdr-histogram-js/, 'no-wasm.cjs'],

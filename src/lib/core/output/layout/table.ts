@@ -28,7 +28,7 @@ export type TableOptions = {
 
 /** Longer tables have no frame. */
 const MAX_FRAMED_ROWS = 1000
-/** A table without a frame is yielded in pieces of this many rows. */
+/** A table is yielded in pieces of this many rows. */
 const ROWS_PER_PIECE = 250
 /** Cells are not shortened below this width. */
 const MIN_CELL_WIDTH = 8
@@ -81,10 +81,9 @@ export function renderTable(
     }
 
     const parts = {title, ...fitted}
-    if (framed) return [renderFrame(parts, screen)]
     // Scripts for the Go client count the bars as fields.
     const needsBars = !options.plain && !screen.terminal && followsGoClient()
-    return needsBars ? renderLongFrame(parts, screen) : renderUnframed(parts)
+    return framed || needsBars ? renderFramed(parts, screen) : renderUnframed(parts)
   })
 }
 
@@ -280,13 +279,6 @@ const DOUBLE: FrameChars = {
   'bottom-mid': '╩',
   'bottom-right': '╝',
 }
-/** For rows without a line above them. */
-const NO_LINE: FrameChars = {
-  mid: '',
-  'left-mid': '',
-  'mid-mid': '',
-  'right-mid': '',
-}
 
 /** The widths of the columns with their padding, and the centred lines of the title. */
 function measureFrame({title, columns}: TableParts, {columns: screenWidth}: Screen) {
@@ -303,7 +295,8 @@ function measureFrame({title, columns}: TableParts, {columns: screenWidth}: Scre
   return {widths, titles: titleLines.map((line) => center(line, titleWidth))}
 }
 
-function renderFrame(parts: TableParts, screen: Screen): string {
+/** cli-table3 is slow for many rows. So it draws the lines around an empty one, which is replaced. */
+function* renderFramed(parts: TableParts, screen: Screen): Iterable<string> {
   const {title, columns, head, rows, totals} = parts
   const {widths, titles} = measureFrame(parts, screen)
   const {chars, paint} = chooseFrameStyle(colorScheme(), screen.colors)
@@ -316,36 +309,37 @@ function renderFrame(parts: TableParts, screen: Screen): string {
 
   if (title) table.push([{content: titles.join('\n'), colSpan: columns.length, hAlign: 'left'}])
   table.push(head)
-  for (const [i, row] of rows.entries()) {
-    table.push(i === 0 ? row : row.map((content) => ({content, chars: NO_LINE})))
-  }
-
+  if (rows.length > 0) table.push(columns.map(() => ''))
   if (totals) table.push(totals)
-  return table
+  const lines = table
     .toString()
     .split('\n')
     .map((line) => (/^[╭├╰╔╠╚]/.test(line) ? paint(line) : line))
-    .join('\n')
+  if (rows.length === 0) return yield lines.join('\n')
+
+  // Totals add their lines, and the one above them, to the bottom line.
+  const bottomHeight = totals ? splitRow(totals).length + 2 : 1
+  const bar = chars.middle
+  const formatLine = (cells: string[]) =>
+    `\n${bar} ${columns.map(({right}, i) => pad(cells[i]!, widths[i]! - PADDING, right)).join(` ${bar} `)} ${bar}`
+
+  yield lines.slice(0, -bottomHeight - 1).join('\n')
+  for (let i = 0; i < rows.length; i += ROWS_PER_PIECE) {
+    yield rows
+      .slice(i, i + ROWS_PER_PIECE)
+      .flatMap(splitRow)
+      .map(formatLine)
+      .join('')
+  }
+  yield `\n${lines.slice(-bottomHeight).join('\n')}`
 }
 
-/** cli-table3 is too slow for many rows, so it draws only the lines around them. */
-function* renderLongFrame(parts: TableParts, screen: Screen): Iterable<string> {
-  const {columns, rows, totals} = parts
-  // The other rows are inserted into a table that has only the first row.
-  const lines = renderFrame({...parts, rows: rows.slice(0, 1)}, screen).split('\n')
-  // Totals add their row, and the line above it, to the bottom line.
-  const bottomHeight = totals ? 3 : 1
-  const top = lines.slice(0, -bottomHeight)
-  const bottom = lines.slice(-bottomHeight)
-  const {widths} = measureFrame(parts, screen)
-  const bar = chooseFrameStyle(colorScheme(), screen.colors).chars.middle
-
-  yield top.join('\n')
-  for (const row of rows.slice(1)) {
-    const cells = columns.map(({right}, i) => pad(row[i]!, widths[i]! - PADDING, right))
-    yield `\n${bar} ${cells.join(` ${bar} `)} ${bar}`
-  }
-  yield `\n${bottom.join('\n')}`
+/** The cells of each line of a row. */
+function splitRow(row: string[]): string[][] {
+  if (!row.some((cell) => cell.includes('\n'))) return [row]
+  const cells = row.map((cell) => cell.split('\n'))
+  const height = Math.max(...cells.map((lines) => lines.length))
+  return Array.from({length: height}, (_, n) => cells.map((lines) => lines[n] ?? ''))
 }
 
 /**
