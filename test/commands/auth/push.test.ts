@@ -50,7 +50,8 @@ test('shows what a push from a fresh checkout removes', async () => {
   expect(code).toBe(0)
   expect(stderr).toContain('the push removes the role packer')
   expect(stderr).toContain('the push changes limits.conn: -1 → 3')
-  expect(stderr).not.toContain('another store')
+  // The author of the differences is unknown, so the warning names none.
+  expect(stderr).toContain('the push replaces a different version of account APP on the servers;')
   expect(await nats(push('APP'), options)).toMatchObject(QUIET)
 })
 

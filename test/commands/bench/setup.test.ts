@@ -67,6 +67,16 @@ test('a script uses the stream that it names, and purges an empty one without a 
   await nats.fails(line, 2, 'WARNING: Stream COPY: deletes')
 })
 
+test('a terminal asks before a benchmark deletes from the stream that it names', async () => {
+  await client.createStream('NAMED', {max_msgs: 2})
+  await client.storeNumbers('named.a', 2)
+  const running = nats.inTerminal('bench js pub sync named.a --stream NAMED --msgs 5')
+  await running.waitFor('stdout', /WARNING: Stream NAMED.*Really run the benchmark/s)
+  running.write('n\r')
+  expect((await running.whole()).code).toBe(1)
+  expect((await client.api('STREAM.INFO.NAMED')).state.last_seq).toBe(2)
+})
+
 test.each([
   ['subject: own, purge: true', 0],
   ['subject: own, create: true, storage: memory', 0],

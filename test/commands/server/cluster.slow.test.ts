@@ -205,6 +205,7 @@ describe('server cluster', () => {
   })
 
   test('peer-remove warns about a running server, and removes a stopped one', async () => {
+    await system.nats.fails('server cluster evacuate --force', 2, 'missing argument SERVER')
     await system.nats.fails('server cluster peer-remove N --force', 3, 'its servers are ')
     await system.nats.fails('server cluster peer-remove N3', 2, 'WARNING: N3 is running')
     await stopAndAnnounce(system, system.servers[2]!)
