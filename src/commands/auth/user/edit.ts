@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, force, textFlag, withGroups} from '#core/flags/flags.ts'
+import {examples, textFlag, withGroups} from '#core/flags/flags.ts'
 import {isStdout} from '#core/os/files.ts'
 import {
   applyUserFlags,
@@ -34,8 +34,6 @@ export default class AuthUserEdit extends NatsCommand {
     tags: tagFlag('Tag to add'),
     'no-tags': tagFlag('Tag to remove'),
     credential: textFlag('FILE', 'Write a credentials file, replacing an existing one'),
-    // There is nothing to confirm, because --credential says that it replaces the file.
-    force: {...force, hidden: true},
   })
 
   async run() {
