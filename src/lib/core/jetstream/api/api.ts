@@ -238,8 +238,8 @@ export class JetStreamApi {
 
     // With a prefix such as `$JS.hub.API`, "no responders" can mean a subject that is not imported,
     // or a domain that is unreachable. It is the former if that prefix has answered before.
-    const isOptional = this.need === 'optional' || this.need === 'safetyCheck'
-    return isOptional && this.permissions.hasAnswered(this.prefix)
+    const canGoOnWithout = this.need === 'optional' || this.need === 'safetyCheck'
+    return canGoOnWithout && this.permissions.hasAnswered(this.prefix)
   }
 
   /**

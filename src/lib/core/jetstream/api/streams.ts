@@ -1,8 +1,7 @@
 // A replica without a leader answers STREAM.INFO too, with a state that may be old. After a
-// partition it can even answer before the leader does. So there are three ways to ask:
-// - `streamInfo` returns only the answer of a leader.
-// - `streamSettings` is for code that needs no state, and accepts any replica.
-// - `infoFromAnyReplica` is for displays, checks and repairs, which must work without a leader.
+// partition it can even answer before the leader does. Only the answer of a leader has the type
+// `LeaderInfo`, which `streamInfo` waits for. Code that must work without a leader, such as displays,
+// checks and repairs, uses `infoFromAnyReplica`, or `streamSettings` if it needs no state.
 
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError} from '#core/base/errors.ts'

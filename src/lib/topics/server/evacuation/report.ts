@@ -1,3 +1,4 @@
+import {followsGoClient} from '#core/base/compat.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announcement.ts'
@@ -10,7 +11,6 @@ import {
 } from '#core/jetstream/loss/interest-move.ts'
 import {counted, formatNumber, shortList} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
-import {needsYesForSideEffects} from '#core/output/prompt/questions.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {PlacedStream} from './placement.ts'
 import type {StreamOutcome} from './plan.ts'
@@ -51,7 +51,8 @@ export function checkInterestMoves(
   serverVersion: string,
   allowed: string[] = [],
 ): void {
-  if (!needsYesForSideEffects()) return
+  // The Go client has no --allow-delete.
+  if (followsGoClient()) return
   const judge = (placed: PlacedStream) =>
     judgeMove(placed, {kind: 'evacuate', server}, serverVersion) ?? 'possible'
   const refused = streamsOnServer.filter(
