@@ -1,17 +1,18 @@
 // Compares this program with another `nats`, such as the Go client or an earlier build, in
 // interleaved runs: on one server, on a cluster with three replicas, and with TLS and credentials.
-// It needs openssl, and GNU time for the memory. Further arguments select `plain`, `cluster`, `TLS`
-// or `batches`, which is `bench js consume` with several batch sizes. ONLY selects rows by a regular
-// expression.
+// It needs openssl, and GNU time for the memory. Further arguments select `plain`, `cluster`, `TLS`,
+// `tables` of 1,000 rows, or `batches`, which is `bench js consume` with several batch sizes. ONLY
+// selects rows by a regular expression.
 //
 //   npm run bench -- compare /path/to/other/nats
 //   ROUNDS=7 npm run bench -- compare ../before/bin/nats.js cluster
 import {execFile, execFileSync, spawnSync} from 'node:child_process'
 import {randomBytes} from 'node:crypto'
-import {closeSync, openSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {performance} from 'node:perf_hooks'
 import {promisify} from 'node:util'
+import {connect} from '@nats-io/transport-node'
 import {
   BIN,
   compileExecutable,
@@ -33,7 +34,7 @@ if (!path) {
   throw new Error('name the program to compare with: npm run bench -- compare /path/to/other/nats')
 }
 /** TLS comes last, because its variables stay set. */
-const PARTS = ['plain', 'cluster', 'batches', 'TLS']
+const PARTS = ['plain', 'cluster', 'batches', 'tables', 'TLS']
 if (selected.some((part) => !PARTS.includes(part))) {
   throw new Error(`select from ${PARTS.join(', ')}`)
 }
@@ -135,6 +136,23 @@ const BATCHES = [1, 10, 100, 500].flatMap((batch) =>
     before: removeConsumer,
   })),
 )
+
+const TABLE_ROWS = 1000
+const TABLES = [
+  // With the number of servers, the Go client does not wait for more.
+  {
+    args: ['server', 'report', 'connections', '1', '--user', 'sys', '--password', 'p'],
+    rounds: MANY_ROUNDS,
+  },
+  {args: ['object', 'ls', 'MANY'], rounds: MANY_ROUNDS},
+]
+
+const ACCOUNTS = `accounts {
+  SYS {users: [{user: sys, password: p}]}
+  APP {users: [{user: app, password: p}], jetstream: enabled}
+}
+system_account: SYS
+no_auth_user: app`
 
 const OBJECT_BYTES = scaled(300 * 1024 * 1024)
 const execute = promisify(execFile)
@@ -301,10 +319,29 @@ async function compareBatches() {
   await table('plain: bench, messages per second', BATCHES, measureRate, moreIsBetter)
 }
 
+async function compareTables() {
+  const config = join(folder, 'accounts.conf')
+  writeFileSync(config, ACCOUNTS)
+  server = await startServer({config})
+  // With those of this script and of the command, there are 1,000.
+  const clients = []
+  for (let i = 2; i < TABLE_ROWS; i++) {
+    clients.push(await connect({servers: server.url, name: `client-${i}`}))
+  }
+
+  mkdirSync(join(folder, 'many'))
+  for (let i = 0; i < TABLE_ROWS; i++) writeFileSync(join(folder, 'many', `${i}.txt`), `${i}`)
+  nats('object add MANY')
+  nats('object sync many MANY')
+  await table('tables: command, milliseconds', TABLES, measureTime, lessIsBetter)
+  await Promise.all(clients.map((client) => client.close()))
+}
+
 for (const part of PARTS) {
   if (selected.length > 0 && !selected.includes(part)) continue
   if (part === 'cluster') await compareOnCluster()
   else if (part === 'batches') await compareBatches()
+  else if (part === 'tables') await compareTables()
   else await compareOnServer(part)
   await server.close()
   for (const name of ['store', 'saved', 'saved-random']) {

@@ -37,7 +37,7 @@ const SMALLEST = {
   'find-rate': {args: ['link', 'service', 'distant']},
   pipes: {args: [program]},
   // `plain` runs the same commands as `TLS`.
-  compare: {args: [program, 'cluster', 'batches', 'TLS']},
+  compare: {args: [program, 'cluster', 'batches', 'tables', 'TLS']},
 }
 
 /** Returns why the benchmark failed, if it did. */
