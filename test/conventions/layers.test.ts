@@ -270,3 +270,61 @@ describe('requests that can remove something', () => {
     ])
   })
 })
+
+// Scripts for the Go client need these branches. A new one also needs a row in the table of
+// docs/guides/migrating.md.
+test('NATS_COMPAT=go has effects only in these files', () => {
+  const hasBranch = (file: string) =>
+    /(followsGoClient|needsYesForSideEffects)\(/.test(readFileSync(join(SRC, file), 'utf8'))
+  expect(files.filter(hasBranch).sort()).toEqual([
+    'argv.ts',
+    'commands/auth/account/push.ts',
+    'commands/object/put.ts',
+    'commands/publish.ts',
+    'commands/request.ts',
+    'commands/server/check/exporter.ts',
+    'commands/server/report/downgrade.ts',
+    'commands/server/request/kick.ts',
+    'commands/stream/ls.ts',
+    'commands/subscribe.ts',
+    'lib/core/base/compat.ts',
+    'lib/core/changes.ts',
+    'lib/core/connection/login/withhold.ts',
+    'lib/core/connection/overruled.ts',
+    'lib/core/flags/check-line.ts',
+    'lib/core/flags/parse-words.ts',
+    'lib/core/flags/redundant.ts',
+    'lib/core/jetstream/api/destructive/announcement.ts',
+    'lib/core/jetstream/change/added-sources.ts',
+    'lib/core/jetstream/change/config-file.ts',
+    'lib/core/jetstream/change/edit.ts',
+    'lib/core/jetstream/change/mirror-ttl.ts',
+    'lib/core/jetstream/config/ignored-fields.ts',
+    'lib/core/jetstream/consume/no-ack.ts',
+    'lib/core/message/body-notes.ts',
+    'lib/core/message/composer.ts',
+    'lib/core/message/sender-text.ts',
+    'lib/core/message/stdin.ts',
+    'lib/core/message/templates/templates.ts',
+    'lib/core/output/layout/table.ts',
+    'lib/core/output/prompt/questions.ts',
+    'lib/topics/auth/resolver/push-review.ts',
+    'lib/topics/backup/commands/restore.ts',
+    'lib/topics/backup/omissions.ts',
+    'lib/topics/bench/report/files.ts',
+    'lib/topics/bench/run/preflight/loss.ts',
+    'lib/topics/bucket/edit-command.ts',
+    'lib/topics/consumer/find.ts',
+    'lib/topics/context/command.ts',
+    'lib/topics/diagnosis/audit/gather-settings.ts',
+    'lib/topics/diagnosis/thresholds/monitor.ts',
+    'lib/topics/diagnosis/thresholds/status.ts',
+    'lib/topics/kv/input.ts',
+    'lib/topics/object/put.ts',
+    'lib/topics/publish/flags.ts',
+    'lib/topics/publish/schedule-guard.ts',
+    'lib/topics/server/evacuation/report.ts',
+    'lib/topics/service/answers.ts',
+    'lib/topics/subscribe/sinks.ts',
+  ])
+})
