@@ -8,9 +8,8 @@ import type {Choice} from './levels.ts'
 import {chooseLoginMethod} from './login/auth.ts'
 import {LOCATIONS, shownLocation} from './login/location.ts'
 import {isReference} from './login/secrets.ts'
-import {findOverruled} from './overruled.ts'
 import {chooseForLine, variablesOf} from './parent.ts'
-import {resolveSettings, type Settings} from './settings/settings.ts'
+import {resolveSettings, type Settings, textSettings} from './settings/settings.ts'
 import {shownAddress} from './settings/shown-urls.ts'
 
 /** The connection flags that have a variable. */
@@ -59,14 +58,19 @@ export function withVariables(flags: Given): Given {
     context: isOfVariable ? name : flags.context || undefined,
     // A password alone would log in without a user, and so possibly to another account.
     user: flags.user ?? (flags.password ? user : undefined),
-    ...(flags['no-context'] || findOverruled(settings, choice)
-      ? listUsedVariables(choice, settings)
-      : {}),
+    ...listVariablesToRepeat(choice, settings),
   }
 }
 
-/** The variables that are in use, by the names of their flags. */
-function listUsedVariables({context: saved}: Choice, settings: Settings): Given {
+/**
+ * The variables that are in use, by the names of their flags, unless the context has all their
+ * values. One that overrules nothing counts too: a login beside a context without one selects
+ * another account.
+ */
+function listVariablesToRepeat(choice: Choice, settings: Settings): Given {
+  const {flags, context: saved} = choice
+  if (!saved && !flags['no-context']) return {}
+
   const {pair, key} = chooseLoginMethod(settings)
   const isUsed = (name: string) => {
     if (name === 'user' || name === 'password') return pair !== undefined
@@ -75,6 +79,7 @@ function listUsedVariables({context: saved}: Choice, settings: Settings): Given 
   }
 
   const given: Given = {}
+  let differs = false
   for (const name of CONNECTION_VARIABLES) {
     const {from, name: variable = ''} = settings[name]?.source ?? {}
     // As a flag, the login of a parent's context would go to any server.
@@ -82,8 +87,9 @@ function listUsedVariables({context: saved}: Choice, settings: Settings): Given 
     const value = process.env[variable]!
     const isSecret = !isAddress(name) && maskValue(name, value, {password: pair}) !== value
     given[name] = isSecret ? `env://${variable}` : value
+    differs ||= value !== saved?.context[textSettings[name].key]
   }
-  return given
+  return differs ? given : {}
 }
 
 export function toArguments(given: Given): string[] {
