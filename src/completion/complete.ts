@@ -46,6 +46,7 @@ async function forShell(
   readFile: ReadFile,
   findNames: typeof names,
 ): Promise<string[]> {
+  if (!Object.hasOwn(shells, shell)) return []
   const request = shells[shell]!.read(args)
   if (request === 'files') return [request]
   const found = await findCandidates(request.words, readFile, findNames)

@@ -105,7 +105,7 @@ describe('a context that is only selected', async () => {
       `set -e; PATH=${folder}:$PATH; export NATS_URL=${url}
       printf 'pub a b\\n!nats pub a b\\n' | nats shell
       nats child
-      nats __complete stream info ''`,
+      nats __complete fish stream info ''`,
       {home: run.home},
     )
     expect(code, stderr).toBe(0)

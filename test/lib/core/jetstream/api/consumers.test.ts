@@ -13,7 +13,9 @@ test.each([
   ['the only other missing name', ['B', 'C'], ['A', 'B offline', 'C offline']],
   ['no name if several are possible', ['B', 'C', 'D'], ['(unnamed) offline', 'A', 'B offline']],
 ])('a nameless offline consumer gets %s', async (_, missing, expected) => {
-  const api = {list: async () => ({items, missing, offline: {}})} as unknown as JetStreamApi
+  const asIfPermitted = {list: () => Promise.reject(new Error('the names may not be listed'))}
+  const list = async () => ({items, missing, offline: {}})
+  const api = {list, asIfPermitted} as unknown as JetStreamApi
   const listing = await listReachableConsumers(api, 'S')
   const shown = listing.items.map((item) => (isOnline(item) ? item.name : `${item.name} offline`))
   expect(shown).toEqual(expected)
