@@ -115,7 +115,7 @@ describe.each(['consume', 'fetch'])('js %s', (kind) => {
     await nats.fails(
       `bench js ${kind} --stream READ --consumer X --filter a`,
       2,
-      '--filter and --consumer',
+      '--consumer and --filter contradict',
     )
 
     const config = {name: `PUSH-${kind}`, deliver_subject: 'to', ack_policy: 'none'}
