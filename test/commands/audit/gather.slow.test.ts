@@ -7,6 +7,7 @@ import {beforeAll, expect, test} from 'vitest'
 import yauzl, {type Entry, type ZipFile} from 'yauzl'
 import {operatorAuth, secretFile, systemAccountAuth} from '#support/fixtures/auth.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {testOnLinux} from '#support/linux.ts'
 import {testRefusals} from '#support/run/refusals.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
@@ -444,12 +445,9 @@ test('commands report a server that is missing in the archive', async () => {
   expect(stdout).toMatch(/\[FAIL\] \[META_001\] .*\n - N3\b.*\n\n/)
 })
 
-test.runIf(process.platform === 'linux')(
-  'the shell closes an archive after a command',
-  async () => {
-    const stdin = `server list --archive ${archive}\n!ls -l /proc/$PPID/fd\n`
-    const {stdout, code} = await system.nats('shell', {stdin})
-    expect({stdout, code}).toEqual({stdout: expect.stringMatching(/N1.* 0 -> /s), code: 0})
-    expect(stdout).not.toContain('whole.zip')
-  },
-)
+testOnLinux('/proc', 'the shell closes an archive after a command', async () => {
+  const stdin = `server list --archive ${archive}\n!ls -l /proc/$PPID/fd\n`
+  const {stdout, code} = await system.nats('shell', {stdin})
+  expect({stdout, code}).toEqual({stdout: expect.stringMatching(/N1.* 0 -> /s), code: 0})
+  expect(stdout).not.toContain('whole.zip')
+})

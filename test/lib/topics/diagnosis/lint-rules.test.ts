@@ -346,6 +346,7 @@ const FOUND: [StreamCheckName, Change, evidence: string, ...fix: string[]][] = [
     'has 3 replicas, and its server is not in a cluster',
     'stream edit S --replicas 1',
   ],
+  ['even-replicas', {config: {num_replicas: 4}}, 'has 4 replicas', 'stream edit S --replicas 3'],
   [
     'max-deliver',
     {

@@ -1,5 +1,6 @@
 import CliTable from 'cli-table3'
 import {followsGoClient} from '#core/base/compat.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {colorScheme, Span, sanitize} from '../sanitize.ts'
 import type {Screen} from '../terminal.ts'
 import {ASCII, cut, pad, textWidth} from './width.ts'
@@ -338,7 +339,7 @@ function* renderFramed(parts: TableParts, screen: Screen): Iterable<string> {
 function splitRow(row: string[]): string[][] {
   if (!row.some((cell) => cell.includes('\n'))) return [row]
   const cells = row.map((cell) => cell.split('\n'))
-  const height = Math.max(...cells.map((lines) => lines.length))
+  const height = maxOfList(cells.map((lines) => lines.length))
   return Array.from({length: height}, (_, n) => cells.map((lines) => lines[n] ?? ''))
 }
 
