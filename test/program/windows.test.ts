@@ -37,6 +37,24 @@ describe.runIf(isWindows)('on Windows (npm run test:windows)', () => {
     expect(readdirSync(cwd).sort()).toEqual(['conf', 'lines', 'names'])
   })
 
+  test('a program with % in its path is refused with the reason', async () => {
+    const reason = 'cannot contain ^ or % on Windows'
+    await nats.each(['stream add P --subjects p --defaults', 'pub p one --jetstream'])
+    await nats.fails(['stream', 'cat', 'P', '--translate', 'a%b.exe'], 9, reason)
+    const worker = [
+      'sub',
+      '--stream',
+      'P',
+      '--durable',
+      'C',
+      '--count',
+      '1',
+      '--command',
+      'a%b.exe',
+    ]
+    expect((await nats(worker)).stderr).toContain(reason)
+  })
+
   test('a context is not changed by a name that differs only in case', async () => {
     const options = {home: temporaryFolder(), env: {NATS_URL: undefined}}
     await nats('context add prod -s one', options)

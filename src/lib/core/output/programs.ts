@@ -1,4 +1,4 @@
-import {spawn} from 'node:child_process'
+import {type ChildProcess, spawn} from 'node:child_process'
 import {once} from 'node:events'
 import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {constants, tmpdir} from 'node:os'
@@ -136,7 +136,13 @@ export async function runCommand(
   const [command = '', ...args] = needsNohup ? [NOHUP, ...argv] : argv
   // The output of the command must follow ours.
   await waitForReaders()
-  const child = crossSpawn(command, args, {stdio: [stdin, 'inherit', 'inherit'], env, shell})
+  let child: ChildProcess
+  try {
+    child = crossSpawn(command, args, {stdio: [stdin, 'inherit', 'inherit'], env, shell})
+  } catch (error) {
+    // On Windows, cross-spawn refuses a path that cmd.exe would change, such as one with `%`.
+    throw createStartError(command, error as Error)
+  }
 
   // The terminal sends ^C to the command too, and many commands stop immediately after a second
   // one. This applies to all signals on Windows.
