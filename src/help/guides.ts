@@ -133,6 +133,19 @@ export const guideGroups: {[title: string]: Guides} = {
       summary: 'Differences from the Go client, by command',
     },
     limits: {page: 'reference/limits.md', summary: 'Maximum sizes and known limits'},
+    'server-faults': {
+      page: 'reference/server-faults.md',
+      summary: 'Faults of nats-server, and how to avoid them',
+    },
+    exceptions: {
+      page: 'reference/jetstream.md',
+      summary: 'Exceptions for streams, consumers and buckets',
+    },
+    findings: {page: 'reference/findings.md', summary: 'When lint and doctor report a problem'},
+    'apply-rules': {
+      page: 'reference/apply-rules.md',
+      summary: 'Values, variables and formats of apply',
+    },
     connections: {
       page: 'reference/connections.md',
       summary: 'Certificates, reconnects, hosted accounts and domains',

@@ -69,7 +69,7 @@ export type Output = {lines?: true; shape: unknown}
 const MEANINGS: Record<keyof typeof ExitCode, string> = {
   Done: 'success',
   Failed: 'failure without a more specific code',
-  Usage: 'invalid command line',
+  Usage: 'invalid command line, or a confirmation that needs --force',
   NotFound: 'not found',
   Auth: 'authentication failed, permission denied, or read-only context',
   Unreachable: 'server unreachable, or connection lost for good',

@@ -10,7 +10,9 @@ import {
 } from '#core/flags/flags.ts'
 import type {OperatorClaims} from './jwt/claims.ts'
 
-export const secretsFlag = Flags.boolean({summary: 'Show seeds in JSON instead of ***'})
+export const secretsFlag = Flags.boolean({
+  summary: 'Show seeds, and JWTs that log in without one, in JSON instead of ***',
+})
 
 export const sealFlags = {
   output: textFlag('FILE', 'Write to this file instead of stdout'),
