@@ -14,6 +14,7 @@ import {readFacts} from '#topics/diagnosis/audit/facts.ts'
 
 const folder = temporaryFolder()
 const archive = join(folder, 'a.zip')
+let answers: Archive
 
 /** Checks that do not pass with the unmodified archive, and their outcomes. */
 const PROBLEMS: {[code: string]: string} = {
@@ -45,6 +46,7 @@ beforeAll(async () => {
     async () => (await system.nats('server doctor --skip full --skip thresholds')).code === 0,
   )
   await system.nats.json(['audit', 'gather', '--no-server-profiles', '--output', archive])
+  answers = await Archive.open(archive)
 })
 
 // biome-ignore lint/suspicious/noExplicitAny: answers have different types
@@ -52,7 +54,6 @@ type Change = (data: any, server: ServerInfo) => void
 
 /** Returns the outcome of each check with its first example, `WARN N1: …`, for modified answers. */
 async function outcomes(change: Change = () => {}): Promise<{[code: string]: string}> {
-  const answers = await Archive.open(archive)
   const changed: Pick<Archive, 'ask'> = {
     ask: (question, read) =>
       answers.ask(question, (answer) => {

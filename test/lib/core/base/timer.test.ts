@@ -62,7 +62,11 @@ test('work that fails after it was abandoned at once causes no unhandled rejecti
 })
 
 test('a time in the past is no negative delay, of which Node would warn', () => {
-  using spy = vi.spyOn(globalThis, 'setTimeout')
+  // A spy would put the fake timer back when another file restores all mocks.
+  const {setTimeout: fake} = globalThis
+  const recorded = vi.fn(fake)
+  Object.assign(globalThis, {setTimeout: recorded})
   after(-5, () => {})
-  expect(spy.mock.calls.map(([, ms]) => ms)).toEqual([0])
+  Object.assign(globalThis, {setTimeout: fake})
+  expect(recorded.mock.calls.map(([, ms]) => ms)).toEqual([0])
 })

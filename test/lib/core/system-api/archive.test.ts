@@ -40,8 +40,9 @@ const archive = await writeArchive({
   'misc/audit_gather_log.log': 'gathered',
 })
 
+const opened = await Archive.open(archive)
 const ask = async (question: ServerQuestion) => {
-  const {answers, faults} = await collectAnswers(await Archive.open(archive), question)
+  const {answers, faults} = await collectAnswers(opened, question)
   return {
     names: answers.map(({server}) => server.name),
     data: answers.map(({data}) => data),
