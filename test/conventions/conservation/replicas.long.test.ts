@@ -137,9 +137,11 @@ function expectConservation(outcomes: Outcome[]): void {
 describe('each replica has all unread messages, or the command has warned', () => {
   test.each(Object.entries(ROWS))('%s', async (_, rows) => {
     const cluster = await startTaggedCluster()
-    // On server 2.15.1, a mirror copies nothing after a cancelled move until its server restarts.
+    // On server 2.15.1, a mirror or source can stop copying after a cancelled move.
     const stalls = ([{title}, {kind}]: [Move, Shape]) =>
-      title.endsWith('cancel-move') && kind === 'mirror' && !hasFix(cluster.servers[0]!, ['2.15.4'])
+      title.endsWith('cancel-move') &&
+      (kind === 'mirror' || kind === 'source') &&
+      !hasFix(cluster.servers[0]!, ['2.15.4'])
     const combinations = combine(rows).filter((one) => !stalls(one))
     const streams = await createStreams(cluster, combinations)
 

@@ -41,7 +41,8 @@ async function expectSafeActions(run: Promise<{stdout: string}>): Promise<string
 
 async function verifyWithBothContexts(setup: Setup): Promise<void> {
   const options = await saveContexts(setup)
-  const offline = /BILLS in account APP: is offline while N3 is down, with its consumers PAY/
+  const offline =
+    /BILLS in account APP: is offline while N3 does not answer, with its consumers PAY/
 
   const own = await nats('server doctor --context dev --timeout 2s', options)
   expect(own.stdout).toMatch(offline)
