@@ -40,7 +40,7 @@ describe.runIf(isWindows)('on Windows (npm run test:windows)', () => {
   test('a program with % in its path is refused with the reason', async () => {
     const reason = 'cannot contain ^ or % on Windows'
     await nats.each(['stream add P --subjects p --defaults', 'pub p one --jetstream'])
-    await nats.fails(['stream', 'cat', 'P', '--translate', 'a%b.exe'], 9, reason)
+    await nats.fails('stream get P 1 --translate a%b.exe', 1, reason)
     const worker = [
       'sub',
       '--stream',
@@ -52,7 +52,12 @@ describe.runIf(isWindows)('on Windows (npm run test:windows)', () => {
       '--command',
       'a%b.exe',
     ]
-    expect((await nats(worker)).stderr).toContain(reason)
+    await nats.fails(worker, 1, reason)
+
+    const options = {cwd: temporaryFolder(), home: temporaryFolder()}
+    writeFileSync(join(options.cwd, 'a%b.exe'), '')
+    expect((await nats('plugins register odd ./a%b.exe', options)).code).toBe(0)
+    await nats.fails('plugins run odd', 126, reason, options)
   })
 
   test('a context is not changed by a name that differs only in case', async () => {
