@@ -7,7 +7,7 @@ set -euo pipefail
 
 # Bun needs Wine 10, which Debian has since trixie.
 root=$cache/trixie
-if [ ! -e "$root/usr/bin/wine" ]; then
+if [ ! -e "$root/usr/lib/wine/wineserver" ]; then
   install debootstrap debootstrap
   rm -rf "$root"
   debootstrap --variant=minbase trixie "$root" ${DEBIAN_MIRROR:+"$DEBIAN_MIRROR"}
