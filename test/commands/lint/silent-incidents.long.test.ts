@@ -70,7 +70,7 @@ test('push consumers that share a subject are named, unless their groups differ'
   expect(await lint(nats, 'shared-target')).toEqual([])
 })
 
-test('a cluster of two is not told to use three replicas', async () => {
+test('a cluster of two gets no advice to use three replicas', async () => {
   const {nats, url} = await startCluster(2)
   const {createStream} = await connectTo(url)
   await createStream('ONE')

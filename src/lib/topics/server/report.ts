@@ -105,7 +105,8 @@ export abstract class ReportCommand extends NatsCommand {
       const report = await create(ask, unchecked)
       const aboutAccount = flags.account ? await checkAccountExists(servers, flags.account) : []
       const warnings = [
-        ...[...aboutAccount, ...(report.warnings ?? [])].map(toWarning),
+        ...aboutAccount.map(toWarning),
+        ...(report.warnings ?? []).map(toWarning),
         ...describeUnchecked([...unchecked]).map((text) => ({text})),
       ]
       const faultNotes =

@@ -61,7 +61,7 @@ test('work that fails after it was abandoned at once causes no unhandled rejecti
   expect(unhandled).not.toHaveBeenCalled()
 })
 
-test('a time in the past is no negative delay, of which Node would warn', () => {
+test('a time in the past gets the delay 0, because Node warns of a negative one', () => {
   // A spy would put the fake timer back when another file restores all mocks.
   const {setTimeout: fake} = globalThis
   const recorded = vi.fn(fake)
