@@ -263,8 +263,9 @@ describe('an empty value', () => {
 describe('files', () => {
   const STREAM = 'streams: [{name: S}]'
 
-  test('can be the examples in docs/guides/apply.md', async () => {
-    const text = readFileSync(join(ROOT, 'docs', 'guides', 'apply.md'), 'utf8')
+  test('can be the examples of the manual', async () => {
+    const pages = ['guides/apply.md', 'reference/apply-rules.md']
+    const text = pages.map((page) => readFileSync(join(ROOT, 'docs', page), 'utf8')).join('\n')
     const blocks = [...text.matchAll(/```yaml\n(.*?)```/gs)].map(([, block]) => block!)
     const examples = blocks.filter((block) => /^streams:/m.test(block))
     const read = await Promise.all(examples.map((example) => readFiles({'a.yaml': example})))
