@@ -22,6 +22,7 @@ export const quoteForShell = (word: string) =>
 
 /** Adds flags to a command. If a name begins with a dash, it and the later ones follow `--`. */
 export function appendFlags(words: string[], flags: string[]): string[] {
+  // A word may be quoted for a shell already.
   const dashed = words.findIndex((word) => /^'?-/.test(word))
   return dashed < 0 ? [...words, ...flags] : words.toSpliced(dashed, 0, ...flags, '--')
 }

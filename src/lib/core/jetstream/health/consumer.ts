@@ -156,7 +156,7 @@ function findAbandoned(info: ConsumerInfo): HealthProblem[] {
   ]
 }
 
-/** A push consumer delivers only if a subscriber has the same queue group, or none like it. */
+/** A push consumer delivers only if its subscriber has the same queue group, or both have none. */
 function describeGroup(config: ConsumerInfo['config']): string {
   if (!isPush(config)) return ''
   const {deliver_group: group} = config

@@ -57,9 +57,9 @@ export function findBehind(observation: StreamObservation): HealthProblem[] {
   })
 }
 
-/** The requests of an overflow consumer wait until its backlog reaches their threshold. */
 const isSlowOnPurpose = (consumer: ConsumerInfo) => {
   const {paused, config, num_waiting: waiting = 0} = consumer
+  // The requests of an overflow consumer wait until its backlog reaches their threshold.
   const awaitsOverflow =
     config.priority_policy === 'overflow' && waiting > 0 && !isAtMaxAckPending(consumer)
   return paused || config.replay_policy === 'original' || awaitsOverflow
