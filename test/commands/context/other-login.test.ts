@@ -45,6 +45,21 @@ test.each([
   },
 )
 
+test('context explain says whether other commands refuse the variables', async () => {
+  const explain = (env = {}) =>
+    nats('context explain', {
+      home,
+      env: {...VARIABLES.NATS_USER('sys'), NATS_CONTEXT: 'pair', ...env},
+    })
+
+  const refused = await explain()
+  expect(refused.code).toBe(0)
+  expect(refused.stderr).toMatch(
+    /NATS_CONTEXT pair and NATS_USER disagree.*other commands refuse to run/,
+  )
+  expect((await explain({NATS_COMPAT: 'go'})).stderr).toContain('NATS_USER takes precedence')
+})
+
 test('NATS_URL does not silently drop the login in the URL of --context', () =>
   nats.fails('rtt --context in-url', 2, 'disagree', {home}))
 

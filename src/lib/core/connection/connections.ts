@@ -135,7 +135,7 @@ export class Connections {
 
   /** @throws UsageError if a variable of the user and a named context disagree */
   private async checkVariables(settings: Settings, saved: SavedContext): Promise<void> {
-    const {describeOverruled, findOverruled, refuseOverruled} = await import('./overruled.ts')
+    const {describeOverruled, findOverruled, findRefusal} = await import('./overruled.ts')
     const {choice, options} = this
     const overruled = findOverruled(settings, choice)
     if (!overruled) return
@@ -146,9 +146,11 @@ export class Connections {
       return
     }
 
-    const isInShell = options.pool !== undefined
-    if (!options.explainsSettings) refuseOverruled(overruled, choice, {isInShell})
-    options.events.reporter.warn(warning)
+    const refusal = findRefusal(overruled, choice, {isInShell: options.pool !== undefined})
+    if (refusal && !options.explainsSettings) throw refusal
+    options.events.reporter.warn(
+      refusal ? `${refusal.message}; other commands refuse to run` : warning,
+    )
   }
 
   /**

@@ -69,14 +69,14 @@ export const describeOverruled = ({variable, used}: Overruled, contextName: stri
  * For a context that the user has named. Inside `server exec` the variables win, because a test
  * must never be sent to the servers of a context.
  *
- * @throws UsageError, except there and with NATS_COMPAT=go
+ * @returns the error of the command, except there and with NATS_COMPAT=go
  */
-export function refuseOverruled(
+export function findRefusal(
   {variable, used}: Overruled,
   choice: Choice,
   {isInShell}: {isInShell: boolean},
-): void {
-  if (followsGoClient() || readExecSession()) return
+): UsageError | undefined {
+  if (followsGoClient() || readExecSession()) return undefined
 
   const {name, context} = choice.context!
   const variables = [...new Set([variable, ...listLoginVariables(choice, context)])]
@@ -88,7 +88,7 @@ export function refuseOverruled(
   // With the flag, the other server gets the login of the context.
   const leave = choice.namedBy === '--context' ? 'omit --context' : 'unset NATS_CONTEXT'
   const orLeave = variable === 'NATS_URL' ? `${leave} or ` : ''
-  throw new UsageError(
+  return new UsageError(
     `${choice.namedBy} ${name} and ${variable} disagree: the variable names ${used}`,
     `to use the context, ${useContext}; to use the variable, ${orLeave}add --${flag} "$${variable}"`,
   )
