@@ -16,7 +16,7 @@ export function explainInvalidStream(failure: RequestFailure): string | undefine
   if (description.includes('detected cycle')) {
     const flag = 'mirror-domain' in (failure.command.flags ?? {})
     const domain = flag ? '--mirror-domain DOMAIN' : '{"name":"ORIGIN","domain":"DOMAIN"}'
-    return `it would copy from itself; for an origin of the same name in another domain, name that: ${domain}`
+    return `it would copy from itself, or from one stream by two paths; for an origin of the same name in another domain, name that: ${domain}`
   }
   if (isUpdate(failure) && IS_FIXED.test(description) && !findBucketKind(stream)) {
     return `this setting needs a new stream: create one with \`nats stream add\`, on subjects that ${stream} does not store`
