@@ -223,7 +223,13 @@ async function table(title, cases, measure, ratio) {
       // The order rotates, because a run can leave work for the server or the disk.
       for (let turn = 0; turn < results.length; turn++) {
         const {program, values} = results[(round + turn) % results.length]
-        values.push(await measure(program, each))
+        try {
+          values.push(await measure(program, each))
+        } catch (error) {
+          // The Go client can overload a cluster, which answers with "too many requests".
+          if (program !== programs.get('other')) throw error
+          console.error(`This run is left out: ${error.message}`)
+        }
       }
     }
     const [theirs, ...ours] = results.map(({values}) => median(values))
