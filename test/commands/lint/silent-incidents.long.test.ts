@@ -43,7 +43,9 @@ test.for([false, true])(
       expect((await check()).code).toBe(0)
       return
     }
-    await expect.poll(check).toMatchObject({code: 2, stdout: /stalled on flow control: ORDERS/})
+    await expect
+      .poll(check)
+      .toMatchObject({code: 2, stdout: expect.stringContaining('stalled on flow control: ORDERS')})
     await expect.poll(async () => (await server.nats('lint')).stdout).toContain('$JS.FC.>')
   },
 )
