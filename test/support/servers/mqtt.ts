@@ -25,11 +25,16 @@ export async function startMqttServer() {
       return until(() => received.includes(answer))
     }
 
+    // The server accepts its first client before it has loaded the retained messages, and sends
+    // them only in response to a subscription.
+    const receiveRetained = () =>
+      until(() => {
+        socket.write(SUBSCRIBE, 'latin1')
+        return received.includes('stateon')
+      })
+
     await exchange(CONNECT, '\x20\x02')
-    return {
-      retain: () => exchange(PUBLISH_RETAINED, '\x40\x02'),
-      receiveRetained: () => exchange(SUBSCRIBE, 'stateon'),
-    }
+    return {retain: () => exchange(PUBLISH_RETAINED, '\x40\x02'), receiveRetained}
   }
   return {url: server.url, nats: server.nats, connectDevice}
 }
