@@ -3,7 +3,7 @@ import {CONCURRENCY} from '#core/base/limits.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import type {Change} from '../plan/change.ts'
-import {findNeeds, releasesStorage} from './needs.ts'
+import {findNeeds, releasesStorage} from '../plan/needs.ts'
 import {RehearsalError} from './recreate.ts'
 import {NO_ROOM} from './rehearse.ts'
 

@@ -14,8 +14,8 @@ import {
   isScaled,
   isStreamChange,
   type StreamChange,
-} from '../plan/change.ts'
-import {createReleaseFinder, listOriginStreams} from '../plan/relations.ts'
+} from './change.ts'
+import {createReleaseFinder, listOriginStreams} from './relations.ts'
 
 /** For each change, the changes that must be applied before it. */
 export type Needs = Map<Change, Change[]>
