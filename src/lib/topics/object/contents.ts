@@ -14,6 +14,7 @@ import {readSlice} from '#core/jetstream/read/reader.ts'
 import type {ReadContext, Slice} from '#core/jetstream/read/slice.ts'
 import {countSubjectsInHeaders} from '#core/jetstream/read/subjects.ts'
 import {decodeHeaders, omittedSize} from '#core/message/headers.ts'
+import {hasWildcard} from '#core/message/subject.ts'
 import {serverClock} from '#core/output/human.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -157,7 +158,9 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
 
   const subjectsOfObjects = new Set(contents.live.map(({meta}) => chunkSubject(bucket, meta.nuid)))
   const orphans: Orphan[] = []
-  for (const {name: subject} of subjects.filter(({name}) => !subjectsOfObjects.has(name))) {
+  for (const {name: subject} of subjects) {
+    // A stored subject with a wildcard would select the chunks of all objects.
+    if (subjectsOfObjects.has(subject) || hasWildcard(subject)) continue
     const orphan = await measureOrphan(api, stream, subject, reporter)
     if (orphan.chunks > 0) orphans.push(orphan)
   }

@@ -4,6 +4,9 @@
 // mark with the revision of its original, so that a second run knows where to continue. If the size
 // limit leaves no room for these, the mark is omitted first, and then the condition. The mark has
 // nothing to do with a delete or purge marker, which is an entry.
+//
+// Servers also store a key such as `a.*`. Its copy has no condition and no rollup, and it is never
+// looked up, because all three would apply to the keys that it matches.
 import {hash} from 'node:crypto'
 import {deferredRejection} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -18,6 +21,7 @@ import {StreamPublisher} from '#core/jetstream/publish/stream-publisher.ts'
 import type {ReadContext} from '#core/jetstream/read/slice.ts'
 import {encodeHeaders, type HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
+import {hasWildcard} from '#core/message/subject.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {describesValue, type Entry, entryFromFrame} from '../entry.ts'
 import {newestEntry} from '../read.ts'
@@ -92,8 +96,9 @@ export class Copier {
 
   /** The headers that every copy needs: its operation, those of its value, and the TTL left. */
   listRequiredHeaders(entry: Entry): HeaderList {
+    const {key, operation} = entry
     const headers = [
-      ...operationHeaders(entry.operation),
+      ...operationHeaders(operation === 'PURGE' && hasWildcard(key) ? 'DELETE' : operation),
       ...(entry.headers ?? []).filter(describesValue),
     ]
     const secondsLeft = this.allowsTtl ? this.getSecondsLeft(entry) : undefined
@@ -109,7 +114,8 @@ export class Copier {
     expectedRevision: Integer,
   ): {headers: HeaderList; isConditional: boolean} {
     const required = this.listRequiredHeaders(entry)
-    const conditional = [...required, revisionHeader(expectedRevision)]
+    const condition = hasWildcard(entry.key) ? [] : [revisionHeader(expectedRevision)]
+    const conditional = [...required, ...condition]
     const marked = [...conditional, createMark(entry)]
     const headers = [marked, conditional].find((one) => this.fits(entry, one))
     return {headers: headers ?? required, isConditional: headers !== undefined}
@@ -234,6 +240,7 @@ export class Copier {
 
   private async refreshNewest(original: Entry): Promise<void> {
     const {key} = original
+    if (hasWildcard(key)) return
     const found = await newestEntry(this.bucket, key)
     if (!found) {
       this.newestByKey.delete(key)
