@@ -29,6 +29,16 @@ test.each([
   expect(parse(text)).toEqual([`${line}: it is nested more than 200 levels deep`])
 })
 
+test.each([
+  ['', ']', ''],
+  ['"', '\\q', '"'],
+  ['[', ',', ']'],
+  ['', '- @\n', ''],
+])('keeps at most 1,000 errors of %j and repeated %j', (start, piece, end) => {
+  const text = start + piece.repeat(5000) + end
+  expect(parseYaml(text, {prettyErrors: false}).errors).toHaveLength(1000)
+})
+
 test('explains code fences and further documents', () => {
   expect(parse('\n```yaml\na: 1\n```\n')).toEqual([
     expect.stringContaining('remove the lines with ``` around the YAML'),
