@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {connectTo, until} from '#support/servers/client.ts'
-import {startCluster} from '#support/servers/server.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 test('before 2.15, a backup that lacks consumers is kept, and is incomplete', async () => {
   const {nats, url} = await startCluster(3, {version: '2.10'})
@@ -59,4 +59,18 @@ test('a cluster of 2.15 prints one notice of acknowledged messages above the ack
     await until(async () => (await api(`CONSUMER.INFO.${name}.W`)).num_ack_pending === 1)
   }
   expect(await backUp()).toMatch(/^\S+ A cluster saves only the ack floor .* by A > W, B > W\n$/)
+})
+
+test('a consumer in memory, which no backup before 2.15 can have, is only a warning', async () => {
+  const {nats} = await startServer({jetstream: true, version: '2.10'})
+  await nats.each([
+    'stream add ORDERS --subjects orders --defaults',
+    'consumer add ORDERS CACHE --pull --memory --defaults',
+    'consumer add ORDERS BILLING --pull --defaults',
+  ])
+  const options = {cwd: temporaryFolder()}
+  const line = 'backup stream ORDERS one --json'
+  const {stdout} = await nats.fails(line, 0, 'lacks these consumers', options)
+  expect(JSON.parse(stdout).missing_consumers).toEqual(['CACHE'])
+  await nats.fails('backup account all --force', 0, 'lacks these consumers', options)
 })

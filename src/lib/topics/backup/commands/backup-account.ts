@@ -12,7 +12,7 @@ import {forwardTo} from '#core/output/reporter.ts'
 import {type Print, startBackups} from '../concurrent.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {backupFolders, refuseDash} from '../folder.ts'
-import {describeRedelivering, failIfIncomplete} from '../omissions.ts'
+import {describeRedelivering, failIfIncomplete, type Omissions} from '../omissions.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
 
 /** `backup account` and `account backup`. */
@@ -55,6 +55,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
 
     const unsupported: FailedStream[] = []
     const redelivering: string[] = []
+    const incomplete: string[] = []
     const names = streams.map(({config}) => config.name).sort()
     const save = async (stream: string, print: Print) => {
       // Names that differ only in case share a folder on some systems. The first name gets it.
@@ -64,7 +65,10 @@ export abstract class BackupAccountCommand extends NatsCommand {
       }
 
       const hooks = {
-        redelivering: (consumerNames: string[]) => redelivering.push(...consumerNames),
+        omitted(omissions: Omissions) {
+          redelivering.push(...omissions.redelivering)
+          if (omissions.isAvoidable) incomplete.push(stream)
+        },
         reporter: forwardTo((notice) => print(() => this.reporter.report(notice))),
         begun: ({state}: {state: {bytes: Integer}}) =>
           print(() =>
@@ -103,7 +107,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
       this.log(listFailures('Backup Failures', failed))
       throw asError('the backup failed', outcome, result)
     }
-    failIfIncomplete(outcome.done, result)
+    failIfIncomplete(incomplete, result)
     return result
   }
 

@@ -4,7 +4,7 @@ import {checkName} from '#core/jetstream/api/name.ts'
 import {checkExists} from '#core/jetstream/api/streams.ts'
 import {bytes as humanBytes} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
-import {describeRedelivering, failIfIncomplete} from '../omissions.ts'
+import {describeRedelivering, failIfIncomplete, type Omissions} from '../omissions.ts'
 import {type ArchiveNaming, renderSaved, saveStream} from '../save.ts'
 
 /** `backup stream` and `stream backup`. */
@@ -42,9 +42,11 @@ export abstract class BackupStreamCommand extends NatsCommand {
     const {consumers, check, 'chunk-size': chunkSize, 'window-size': windowSize} = flags
     if (check) this.notice('The server checks all messages first; this can take a long time')
     const options = {consumers, check, chunkSize, windowSize, naming: this.naming}
-    const redelivering: string[] = []
+    let omissions: Omissions = {redelivering: []}
     const saved = await saveStream(api, stream, target, options, {
-      redelivering: (names) => redelivering.push(...names),
+      omitted: (found) => {
+        omissions = found
+      },
       reporter: this.reporter,
       begun: ({state}) => {
         this.log(`Starting backup of Stream "${stream}" with ${humanBytes(state.bytes)}\n`)
@@ -55,8 +57,9 @@ export abstract class BackupStreamCommand extends NatsCommand {
 
     if (progress) this.log(` done! [${progress.summary()}]\n`)
     this.log(renderSaved(saved))
+    const {redelivering, isAvoidable} = omissions
     if (redelivering.length > 0) this.notice(describeRedelivering(redelivering))
-    failIfIncomplete([saved], saved)
+    failIfIncomplete(isAvoidable ? [stream] : [], saved)
     return saved
   }
 }
