@@ -4,6 +4,7 @@ import {expect, test} from 'vitest'
 import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {server, home, file, run, json} = await createAuthFixture()
 /** Without the program nsc, and in another folder. */
@@ -17,6 +18,20 @@ test('nsc:// logs in as a user of the store', async () => {
   // The operator names the server.
   await run('context save stored --nsc nsc://ACME/SHOP/alice')
   expect(await rtt('--context stored')).toMatchObject({code: 0})
+})
+
+test('a context with a user of nsc has the servers of its operator', async () => {
+  await run('context save firm --nsc nsc://ACME/SHOP/alice')
+  const other = await startServer()
+  const inShell = await nats(`shell --server ${other.url}`, {
+    ...elsewhere,
+    stdin: 'rtt 1 --context firm',
+  })
+  expect(inShell).toMatchObject({code: 0, stdout: expect.stringContaining(`:${server.port}`)})
+
+  const withUrl = (NATS_URL: string) => ({...elsewhere, env: {...elsewhere.env, NATS_URL}})
+  await nats.fails('rtt 1 --context firm', 2, 'NATS_URL disagree', withUrl(other.url))
+  expect((await nats('rtt 1 --context firm', withUrl(server.url))).code).toBe(0)
 })
 
 test.each([

@@ -10,9 +10,17 @@ import type {NamedContext, Setting, Settings} from '../settings/settings.ts'
 
 const SECRETS = ['password', 'token', 'creds', 'nsc', 'jwt'] as const
 
-/** Removes the secrets of a selected context, unless it lists the hosts of all servers. */
-export async function withholdLogin(settings: Settings, saved: NamedContext): Promise<Settings> {
-  if (isForServers(saved, settings)) return settings
+/**
+ * Removes the secrets of a selected context, unless it lists the hosts of all servers.
+ *
+ * @param url the servers of the context
+ */
+export async function withholdLogin(
+  settings: Settings,
+  saved: NamedContext,
+  url: string,
+): Promise<Settings> {
+  if (isForServers(url, settings)) return settings
 
   const isOfContext = ({source}: Setting) =>
     source.from === 'context' || saved.passedIn?.includes(source.name)
@@ -34,11 +42,11 @@ export async function withholdLogin(settings: Settings, saved: NamedContext): Pr
   return {...rest, withheldLogin: {hasOwnLogin}}
 }
 
-function isForServers({context}: NamedContext, {server}: Settings): boolean {
-  if (!context.url || followsGoClient()) return true
+function isForServers(url: string, {server}: Settings): boolean {
+  if (!url || followsGoClient()) return true
   if (server.source.name === 'NATS_URL' && readExecSession()) return true
 
-  const listed = parseUnusedServers(String(context.url))
+  const listed = parseUnusedServers(url)
   return server.value.every(({host}: Server) => listed.some((one) => isSameHost(one.host, host)))
 }
 
