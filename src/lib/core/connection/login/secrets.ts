@@ -91,6 +91,25 @@ export const TEXT_SECRETS = ['user', 'password', 'token'] as const
 export const isReference = (text: string): boolean =>
   /^((env|file|op):\/\/|data:[^,]*,)/.test(text) || DESCRIPTOR.test(text)
 
+/**
+ * The secret that a user, password or token stands for. A reference is returned as it is if it
+ * cannot be read, or only by running a program or using up a pipe.
+ */
+export function peekSecret(text: string): string {
+  if (!isReference(text) || text.startsWith('op://') || isReadableOnce(text)) return text
+  const [, variable] = /^env:\/\/(.*)/s.exec(text) ?? []
+  if (variable !== undefined) return withoutLineEnd(process.env[variable] || text)
+  try {
+    const read = text.startsWith('data:') ? decodeDataUrl : readLocation
+    return withoutLineEnd(read(text, ''))
+  } catch (error) {
+    if (error instanceof UsageError) return text
+    throw error
+  }
+}
+
+const withoutLineEnd = (text: string) => text.replace(/(\r?\n)+$/, '')
+
 /** The secret that each reference had when it was last read, which is that of the last login. */
 const lastReadSecrets = new WeakMap<Setting, string>()
 
@@ -111,7 +130,7 @@ export async function openTextSecrets(
     const lastSecret = prefersLastLogin ? lastReadSecrets.get(setting) : undefined
     const read = lastSecret === undefined ? await openSecret(setting, name) : () => lastSecret
     const readSetting = () => {
-      const value = read().replace(/(\r?\n)+$/, '')
+      const value = withoutLineEnd(read())
       lastReadSecrets.set(setting, value)
       return {...setting, value}
     }
