@@ -51,7 +51,8 @@ export function describeAsParent(description: Description): Variables {
   const parent: Parent = {
     named,
     saved,
-    ownContextPath: named && !isShellWithServer ? saved?.path : undefined,
+    // The variables of a responder lack secrets, so they must not overrule a context that is named.
+    ownContextPath: named && !isShellWithServer && !saved?.hiddenLogin ? saved?.path : undefined,
     variables,
     flags: shellFlags,
     route: describeRoute(settings),

@@ -1,5 +1,5 @@
-// The "parent" of a command is the shell, or the `nats` that runs a plugin, a worker's program or a
-// trigger. It sets variables such as NATS_URL for other clients, and lists them in a record. This
+// The "parent" of a command is the shell, or the `nats` that runs a plugin, a trigger or a
+// --command. It sets variables such as NATS_URL for other clients, and lists them in a record. This
 // file compares that record with the environment, to tell the parent's settings from the user's.
 import {isSameAddress} from '#core/wire/server.ts'
 import type {SavedContext} from './context-store/store.ts'

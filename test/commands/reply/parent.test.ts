@@ -1,0 +1,50 @@
+// The program of a responder uses its server, but gets none of its secrets.
+import {randomUUID} from 'node:crypto'
+import {expect, test} from 'vitest'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+
+const password = randomUUID()
+const config = `authorization {user: app, password: "${password}"}`
+const [stage, prod] = await Promise.all([startServer({config}), startServer({config})])
+const {nc} = await connectTo(stage.url, {user: 'app', pass: password})
+const {nats} = stage
+const options = {home: temporaryFolder(), env: {NATS_URL: ''}}
+const LOGIN = `--user app --password ${password}`
+await nats.each(
+  [
+    `context add stage --server ${stage.url} ${LOGIN}`,
+    `context add prod --server ${prod.url} ${LOGIN} --select`,
+  ],
+  options,
+)
+
+async function ask(responder: string, subject: string, command: string, env = {}) {
+  const line = `nats ${responder} --command '${command}'`
+  const running = nats.startShell(`exec ${line}`, {...options, env: {...options.env, ...env}})
+  await running.waitFor('stderr', /Listening on/)
+  const reply = await nc.request(subject, '', {timeout: 60_000})
+  running.kill('SIGINT')
+  return {reply: reply.string(), stderr: (await running.done).stderr}
+}
+
+test.each([
+  ['reply ask', 'ask'],
+  ['service serve ask', 'ask.echo'],
+])('the program of %s uses its context, and sees no password', async (responder, subject) => {
+  const {reply} = await ask(`${responder} --context stage`, subject, 'sh -c "nats rtt 1; env"')
+  expect(reply).toContain(`nats://127.0.0.1:${stage.port}:`)
+  expect(reply).not.toContain(password)
+})
+
+test('the program does not get a login from flags', async () => {
+  const responder = `reply ask --server ${stage.url} ${LOGIN} --no-context`
+  expect((await ask(responder, 'ask', 'env')).reply).not.toContain(password)
+  expect((await ask(responder, 'ask', 'nats rtt 1')).stderr).toContain('does not pass on the login')
+})
+
+test('with NATS_COMPAT=go, the program uses the selected context', async () => {
+  const {reply} = await ask('reply ask --context stage', 'ask', 'nats rtt 1', {NATS_COMPAT: 'go'})
+  expect(reply).toContain(`nats://127.0.0.1:${prod.port}:`)
+})
