@@ -30,6 +30,7 @@ export class ActionParser {
   private readonly options: TemplateOptions
   private readonly toError: ToError
   private position: number
+  private usesRequest = false
 
   /**
    * @param start the position of `{{`
@@ -61,6 +62,8 @@ export class ActionParser {
     return {
       keyword,
       expression,
+      /** Whether it has the body of a request, or a token of its subject. */
+      usesRequest: this.usesRequest,
       end: this.position,
       trimsBefore: dash !== undefined,
       trimsAfter: closing[1] !== undefined,
@@ -82,12 +85,17 @@ export class ActionParser {
     const token = this.takeOperand()
     if (!token) throw this.toSyntaxError()
     if (token.name !== undefined) {
-      return compileCall(token.name, this.readArguments(piped), this.options, this.toError)
+      return this.compileCall(token.name, this.readArguments(piped))
     }
 
     const value = this.readOperand(token)
     if (this.readArguments(piped).length > 0) throw this.toSyntaxError()
     return value
+  }
+
+  private compileCall(name: string, args: Expression[]): Expression {
+    if (name === 'Request') this.usesRequest = true
+    return compileCall(name, args, this.options, this.toError)
   }
 
   private readArguments(piped?: Expression): Expression[] {
@@ -101,7 +109,7 @@ export class ActionParser {
   private readOperand({quoted, raw, number, name}: Token): Expression {
     if (quoted !== undefined) return constant('text', this.unquote(quoted))
     if (raw !== undefined) return constant('text', raw)
-    if (name !== undefined) return compileCall(name, [], this.options, this.toError)
+    if (name !== undefined) return this.compileCall(name, [])
     if (number !== undefined) return this.readNumber(number)
 
     const inParentheses = this.readPipeline()
@@ -113,7 +121,10 @@ export class ActionParser {
   private readNumber(digits: string): Expression {
     const before = this.text.slice(this.start, this.position - digits.length)
     const isAlone = /^\{\{(-\s)?\s*$/.test(before)
-    if (this.options.inReply && isAlone && /^\d/.test(digits)) return subjectToken(Number(digits))
+    if (this.options.inReply && isAlone && /^\d/.test(digits)) {
+      this.usesRequest = true
+      return subjectToken(Number(digits))
+    }
 
     const value = BigInt(digits)
     return constant('number', Number.isSafeInteger(Number(value)) ? Number(value) : value)

@@ -3,13 +3,15 @@ import type {TemplateOptions} from './errors.ts'
 import {
   builtins,
   type Expression,
+  evaluateInserted,
+  getWritten,
   randomText,
   replyBuiltins,
   type TemplateValue,
   type ValueKind,
   type Vocabulary,
 } from './functions.ts'
-import {compileFormat} from './printf.ts'
+import {compileFormat, splitFormat} from './printf.ts'
 
 export const constant = (kind: ValueKind, value: TemplateValue): Expression => ({
   kind,
@@ -78,7 +80,16 @@ function compilePrintf([format, ...args]: Expression[], toError: ToError): Expre
     const write = compileFormat(format.constantValue, kinds)
     const constants = args.map((arg) => arg.constantValue)
     if (constants.every((value) => value !== undefined)) return constant('text', write(constants))
-    return {kind: 'text', evaluate: (values) => write(args.map((arg) => arg.evaluate(values)))}
+
+    const {text, verbs} = splitFormat(format.constantValue)
+    // Hexadecimal digits have nothing of the text that they encode.
+    const inserted = args.filter((_, i) => verbs[i]?.toLowerCase() !== 'x')
+    return {
+      kind: 'text',
+      evaluate: (values) => write(args.map((arg) => arg.evaluate(values))),
+      written: text + args.map(getWritten).join(''),
+      evaluateInserted: (values) => inserted.map((arg) => evaluateInserted(arg, values)).join(''),
+    }
   } catch (error) {
     throw toError((error as Error).message, true)
   }

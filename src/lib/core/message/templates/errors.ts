@@ -2,7 +2,11 @@ import {UsageError} from '#core/base/errors.ts'
 import {builtins, type Vocabulary} from './functions.ts'
 
 export type TemplateOptions = {
-  /** Gets the text of each action that is not constant, while the template is rendered. */
+  /** Gets the text that is written in the template, including formats, while it is compiled. */
+  onWritten?(text: string): void
+  /** Gets each action that uses the request, while the template is compiled. */
+  onRequestAction?(action: string): void
+  /** Gets all text that is not written in the template, while it is rendered. */
   onInsert?(text: string): void
   /** For `nats reply`, whose templates can also use the request: {{Request}}, {{0}}, {{1}}, … */
   inReply?: boolean

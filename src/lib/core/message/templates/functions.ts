@@ -37,7 +37,20 @@ export type Expression = {
   evaluate: (values: TemplateValues) => TemplateValue
   /** Set only for a constant. */
   constantValue?: TemplateValue
+  /** For `printf`, whose value has text of the template: that text, and the rest of a value. */
+  written?: string
+  evaluateInserted?: (values: TemplateValues) => string
 }
+
+/** The part of a value that is not written in the template. */
+export const evaluateInserted = (expression: Expression, values: TemplateValues): string =>
+  expression.constantValue === undefined
+    ? String((expression.evaluateInserted ?? expression.evaluate)(values))
+    : ''
+
+/** The text of the template that is part of a value. */
+export const getWritten = ({constantValue, written = ''}: Expression): string =>
+  String(constantValue ?? written)
 
 /**
  * The functions that a template can use, by name. For one that takes a name in quotes, such as

@@ -50,6 +50,12 @@ const VERBS: Record<string, Verb> = {
   },
 }
 
+/** The text around the verbs of a format, and the letter of the verb for each argument. */
+export const splitFormat = (format: string) => ({
+  text: format.replace(DIRECTIVE, ''),
+  verbs: [...format.matchAll(DIRECTIVE)].map((match) => match[4]).filter((verb) => verb !== '%'),
+})
+
 /**
  * Compiles a format of Go's Printf for arguments of these kinds.
  *

@@ -5,7 +5,7 @@ import type {HeaderList} from '../headers.ts'
 import {ActionParser} from './action.ts'
 import {Blocks, type Part, renderParts} from './blocks.ts'
 import {createTemplateError, type TemplateOptions, UnsupportedTemplateError} from './errors.ts'
-import type {Expression, TemplateValues} from './functions.ts'
+import {type Expression, evaluateInserted, getWritten, type TemplateValues} from './functions.ts'
 
 export type Template = {
   /** Whether the text can differ between messages. */
@@ -36,6 +36,7 @@ export function compileTemplate(
     const rest = trimsStart ? part.replace(/^[ \t\r\n]+/, '') : part
     const trimmed = trimsEnd ? rest.replace(/[ \t\r\n]+$/, '') : rest
     if (trimmed !== '') blocks.add(trimmed)
+    options.onWritten?.(trimmed)
   }
 
   let previous = {end: 0, trimsAfter: false}
@@ -43,6 +44,7 @@ export function compileTemplate(
     const action = new ActionParser(text, start, what, options).read()
     const {keyword, expression} = action
     addText(text.slice(previous.end, start), previous.trimsAfter, action.trimsBefore)
+    if (action.usesRequest) options.onRequestAction?.(text.slice(start, action.end))
     if (keyword) {
       blocks.addKeyword(keyword, expression)
     } else if (expression) {
@@ -57,15 +59,15 @@ export function compileTemplate(
   return {dynamic: true, render: (values) => renderParts(parts, values)}
 }
 
-function toPart(expression: Expression, {onInsert}: TemplateOptions): Part {
+function toPart(expression: Expression, {onWritten, onInsert}: TemplateOptions): Part {
+  onWritten?.(getWritten(expression))
   if (expression.constantValue !== undefined) return String(expression.constantValue)
   if (!onInsert) return expression
   return {
     kind: expression.kind,
     evaluate(values) {
-      const text = String(expression.evaluate(values))
-      onInsert(text)
-      return text
+      onInsert(evaluateInserted(expression, values))
+      return expression.evaluate(values)
     },
   }
 }
