@@ -6,7 +6,7 @@ import {examples, Flags} from '#core/flags/flags.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {sanitize} from '#core/output/sanitize.ts'
 import {ContextBaseCommand} from '#topics/context/base-command.ts'
-import {maskedContext} from '#topics/context/render.ts'
+import {maskedContext} from '#topics/context/masked.ts'
 
 export default class ContextLs extends ContextBaseCommand {
   readonly impact = 'reads'

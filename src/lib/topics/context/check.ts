@@ -4,8 +4,9 @@ import {parseDecode} from '#core/codecs/kind.ts'
 import {contextPath, readContext, type SavedContext} from '#core/connection/context-store/store.ts'
 import {needsProgram} from '#core/connection/login/secrets.ts'
 import type {Reporter} from '#core/output/reporter.ts'
+import {type ConnectionResult, type MaskedContext, maskedContext} from './masked.ts'
 import {describeMissingReferences} from './references.ts'
-import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
+import {renderContext} from './render.ts'
 
 /** The result of a check. An unreadable context only has a name. */
 export type CheckedContext = ({name: string} | MaskedContext) & {valid: boolean; faults: string[]}

@@ -1,21 +1,10 @@
 import {maxOfList} from '#core/base/integers.ts'
 import {MASK} from '#core/base/secrets.ts'
-import {type Context, contextKeys} from '#core/connection/context-store/context.ts'
-import {
-  displayPath,
-  type SavedContext,
-  selectedContextName,
-} from '#core/connection/context-store/store.ts'
+import {displayPath, type SavedContext} from '#core/connection/context-store/store.ts'
 import {shownLocation} from '#core/connection/login/location.ts'
-import {shownAddress, shownServers, shownUrl} from '#core/connection/settings/shown-urls.ts'
-import {
-  acceptsInlineSecret,
-  checkReference,
-  isReferenceKey,
-  type ReferenceKey,
-} from './references.ts'
-
-export type ConnectionResult = {ok: true} | {ok: false; error: string; exitCode: number}
+import {shownServers, shownUrl} from '#core/connection/settings/shown-urls.ts'
+import type {ConnectionResult} from './masked.ts'
+import {acceptsInlineSecret, checkReference, type ReferenceKey} from './references.ts'
 
 const DEFAULT_SERVER = 'nats://127.0.0.1:4222'
 
@@ -79,38 +68,4 @@ export function renderContext(
     ([label, value]) => `  ${label.padStart(width)}: ${value.replaceAll('\n', ' ')}`,
   )
   return `NATS Configuration Context "${name}"\n\n${rows.join('\n')}\n`
-}
-
-/** A context as JSON, without secrets: the keys of its file, and information for scripts. */
-export type MaskedContext = {name: string} & Context & {
-    path: string
-    selected: boolean
-    connection?: ConnectionResult
-  }
-
-export function maskedContext(
-  {name, path, context}: SavedContext,
-  connection?: ConnectionResult,
-): MaskedContext {
-  const masked = Object.fromEntries(
-    contextKeys.map((key) => [key, maskedValue(key, context[key])]),
-  ) as Context
-  return {
-    name,
-    ...masked,
-    path,
-    selected: selectedContextName() === name,
-    ...(connection && {connection}),
-  }
-}
-
-export function maskedValue(key: keyof Context, value: Context[keyof Context]) {
-  if (typeof value !== 'string' || value === '') return value
-  if (key === 'token' || key === 'password') return MASK
-  if (key === 'url' || key.endsWith('_proxy')) return shownAddress(key, value)
-  if (key === 'nsc') return shownLocation(value)
-  if (!isReferenceKey(key)) return value
-  return checkReference(key, value).state === 'embedded'
-    ? MASK
-    : shownLocation(value, acceptsInlineSecret(key))
 }

@@ -1,7 +1,7 @@
 import {MASK} from '#core/base/secrets.ts'
 import {type Context, contextKeys} from '#core/connection/context-store/context.ts'
 import type {ReplacedSetting} from '#core/output/layout/replaced.ts'
-import {maskedValue} from './render.ts'
+import {maskedValue} from './masked.ts'
 
 /**
  * The settings that variables or a new login replace.

@@ -2,8 +2,9 @@ import {beforeEach, describe, expect, test, vi} from 'vitest'
 import {emptyContext} from '#core/connection/context-store/context.ts'
 import {givenSettings, withGiven} from '#topics/context/command.ts'
 import {contextFromYaml, contextToYaml} from '#topics/context/edit.ts'
+import {maskedContext} from '#topics/context/masked.ts'
 import {checkReference} from '#topics/context/references.ts'
-import {maskedContext, renderContext} from '#topics/context/render.ts'
+import {renderContext} from '#topics/context/render.ts'
 
 const SEED = 'SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY'
 
