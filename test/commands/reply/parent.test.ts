@@ -4,6 +4,7 @@ import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 const password = randomUUID()
 const config = `authorization {user: app, password: "${password}"}`
@@ -47,4 +48,15 @@ test('the program does not get a login from flags', async () => {
 test('with NATS_COMPAT=go, the program uses the selected context', async () => {
   const {reply} = await ask('reply ask --context stage', 'ask', 'nats rtt 1', {NATS_COMPAT: 'go'})
   expect(reply).toContain(`nats://127.0.0.1:${prod.port}:`)
+})
+
+test('inside server exec, the program does not see the password of the system account', async () => {
+  const script = `printf '%s\\n' "$NATS_SYSTEM_URL"
+    nats reply ask --count 1 --command 'sh -c "nats rtt 1 && env"' >/dev/null &
+    until nats request ask '' --raw --timeout 1m; do kill -0 $! || exit; done`
+  const env = {SCRIPT: script, NATS_URL: '', NATS_SERVER_BIN: installedServer('newest')}
+  const {stdout} = await nats.shell('nats server exec -- sh -c "$SCRIPT"', {env})
+  const [, secret] = /sys:([^@]+)@/.exec(stdout)!
+  expect(stdout).toContain('NATS_SERVER_EXEC=')
+  expect(stdout.split(secret!)).toHaveLength(2)
 })
