@@ -65,6 +65,24 @@ describe('before 2.15', () => {
     await expectNoneToReturn(5)
   })
 
+  test('the hint keeps the other sources', async () => {
+    const {nats} = await start('2.10')
+    await nats.each(fill('EU'))
+    const hint = `--source EU --source '{"name":"US","opt_start_seq":1}'`
+    await nats.fails(`${ADD} --source EU --source US`, 8, hint)
+  })
+
+  test('a second writer can be added at once if the origin exists', async () => {
+    const {nats, read} = await start('2.10')
+    await nats('stream add US --subjects US --defaults')
+    const [, edited] = await nats.each([
+      'stream add JOBS --source US --retention work --defaults',
+      'stream edit JOBS --subjects jobs --force',
+    ])
+    expect(edited).toMatchObject({code: 0})
+    expect((await read()).config.sources).toEqual([{name: 'US'}])
+  })
+
   test('an edit and a second writer are refused too', async () => {
     const {nats} = await start('2.10')
     await nats.each([ADD, 'stream add LONE --source US --retention work --defaults'])
@@ -114,7 +132,7 @@ describe('before 2.15', () => {
       sources: [{name: origin, filter_subject: origin}],
     }))
     const stdin = JSON.stringify({streams: [...streams, {name: 'OTHER'}]})
-    const hint = 'give it as {"name":"A","filter_subject":"A","opt_start_seq":1}'
+    const hint = 'give it a start: {"name":"A","filter_subject":"A","opt_start_seq":1}'
     await nats.fails('apply -f - --yes', 9, hint, {stdin})
     expect((await nats('stream ls --names')).stdout).toBe('OTHER\n')
   })
