@@ -60,3 +60,17 @@ export function pauseUntil(text: string, now: Date): Date {
     'give a duration (1h) or a time (2026-01-02T03:04:05Z, local without a zone)',
   )
 }
+
+/**
+ * The fields whose flags have a duration, which gives another time in each run. An existing consumer
+ * keeps the time that the same duration gave it, so that repeating the command changes nothing.
+ */
+export function listRelativeTimes(
+  {deliver, pause = ''}: {deliver?: string; pause?: string},
+  {withPause}: {withPause?: boolean},
+) {
+  const fields: ('opt_start_time' | 'pause_until')[] = []
+  if (parseStartAge(deliver) !== undefined) fields.push('opt_start_time')
+  if (withPause && parseMilliseconds(pause)) fields.push('pause_until')
+  return fields
+}
