@@ -10,6 +10,7 @@ import {
   type LossPlan,
   reportForecasts,
 } from '#core/jetstream/api/destructive/announcement.ts'
+import {type IgnoreFlags, ignoreIfMissing} from '#core/jetstream/api/missing.ts'
 import {shortList} from '#core/output/human.ts'
 import type {Text} from '#core/output/sanitize.ts'
 
@@ -37,7 +38,7 @@ type Plan<R extends object> = Change & {
   steps: BulkStep<R>[]
 }
 
-type Flags = FlagValues<typeof confirmationFlags>
+type Flags = FlagValues<typeof confirmationFlags> & IgnoreFlags
 
 /** Base of the commands that can change several streams or consumers at once. */
 export abstract class BulkCommand extends NatsCommand {
@@ -73,7 +74,7 @@ export abstract class BulkCommand extends NatsCommand {
       return planned
     }
 
-    return this.runSteps(steps, await this.changes.confirmLoss(plan, flags))
+    return this.runSteps(steps, await this.changes.confirmLoss(plan, flags), flags)
   }
 
   /**
@@ -83,19 +84,24 @@ export abstract class BulkCommand extends NatsCommand {
   private async runSteps<R extends object>(
     steps: BulkStep<R>[],
     announcement: Announcement,
+    flags: Flags,
   ): Promise<R[]> {
     const {interrupt} = this
     const done: R[] = []
-    for (const {name, run} of steps) {
+    for (const [i, {name, run}] of steps.entries()) {
       try {
         interrupt.throwIfAborted()
-        done.push(await run(announcement))
+        // Another job may delete it first.
+        await run(announcement).then(
+          (result) => done.push(result),
+          (error) => ignoreIfMissing(error, name, flags, this.reporter),
+        )
       } catch (error) {
         const {message, hint, exitCode, stack} = describeError(error)
         // Only unexpected errors have a stack, and they must keep it.
         if (stack) throw error
 
-        const skippedNames = steps.slice(done.length + 1).map((step) => step.name)
+        const skippedNames = steps.slice(i + 1).map((step) => step.name)
         if (skippedNames.length > 0) this.inform(`Unchanged: ${shortList(skippedNames).join(', ')}`)
         const isPartial = done.length > 0 && !interrupt.aborted
         throw new CliError(`stopped after ${done.length} of ${steps.length}: ${name}: ${message}`, {
