@@ -198,7 +198,7 @@ function show(name, results, unit, base) {
 export async function compare(cases) {
   console.log(`${machine}, medians of ${ROUNDS} interleaved runs`)
   const wanted = process.argv.slice(2)
-  for (const {name, unit = '/s', prepare, nats, bare} of cases) {
+  for (const {name, unit = '/s', prepare, nats, bare, bareName = 'nats.js loop'} of cases) {
     if (wanted.length > 0 && !wanted.some((start) => name.startsWith(start))) continue
 
     await prepare?.()
@@ -209,6 +209,6 @@ export async function compare(cases) {
     }
 
     console.log(`\n${name}`)
-    show('nats', results.nats, unit, show('nats.js loop', results.bare, unit))
+    show('nats', results.nats, unit, show(bareName, results.bare, unit))
   }
 }

@@ -84,5 +84,16 @@ await compare([
     nats: () => load([BIN, 'kv', 'import', 'INTO', file]),
     bare: () => load(bare('import', 'INTO', file)),
   },
+  {
+    name: `kv del --pattern, ${ENTRIES} keys (goal: as fast as kv import)`,
+    prepare: async () => {
+      await makeBucket('WATCH', ENTRIES)
+      await timed(1, [BIN, 'kv', 'export', 'WATCH', '--output', file])
+    },
+    // Each round deletes the keys that it has imported.
+    nats: () => timed(ENTRIES, [BIN, 'kv', 'del', 'INTO', '--pattern', 'users.>', '--force']),
+    bare: () => load([BIN, 'kv', 'import', 'INTO', file]),
+    bareName: 'kv import',
+  },
 ])
 await close()

@@ -76,6 +76,7 @@ test.each([
   ['nowrite', 'kv create B new v', '$KV.B.new'],
   ['nowrite', 'kv update B k v 2', '$KV.B.k'],
   ['nowrite', 'kv purge B k -f', '$KV.B.k'],
+  ['nowrite', 'kv del B --pattern > -f', '$KV.B.k'],
   ['nopurge', 'kv purge B > -f', '$JS.API.STREAM.PURGE.KV_B'],
   ['noread', 'kv history B k', '$JS.API.CONSUMER.CREATE.KV_B'],
   ['noread', 'kv ls B', '$JS.API.CONSUMER.CREATE.KV_B'],
@@ -100,3 +101,11 @@ test('kv import without the permission to write reports that nothing is stored',
   )
   expect(stderr).toContain('Stopped at line 1, with 0 entries stored')
 })
+
+test.each(['noinfo', 'noget', 'nodirect', 'neither', 'nopurge'])(
+  '%s may list and delete keys, and so delete by a pattern',
+  async (user) => {
+    await as('admin').each([`kv add ${user}`, `kv put ${user} tmp.a 1`])
+    await as(user).fails(`kv del ${user} --pattern tmp.> -f`, 0, 'Deleted 1 key')
+  },
+)
