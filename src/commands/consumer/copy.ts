@@ -18,7 +18,7 @@ import {inboxPrefix} from '#core/wire/internals.ts'
 import {buildConsumer, readNow, withName} from '#topics/consumer/config/build.ts'
 import {consumerFlags, consumerHelpGroups, contradictions} from '#topics/consumer/config/flags.ts'
 import {toWantedConsumer} from '#topics/consumer/config/wanted.ts'
-import {renderConsumerInfo} from '#topics/consumer/info.ts'
+import {toAddedConsumerViews} from '#topics/consumer/info.ts'
 
 export default class ConsumerCopy extends NatsCommand {
   readonly impact = 'writes'
@@ -78,10 +78,10 @@ export default class ConsumerCopy extends NatsCommand {
     const added = await addConsumer(this.changes, api, wanted, flags)
 
     const {info, isChanged} = added
-    this.log(renderConsumerInfo(info))
     const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
-    // A terminal gets the outcome as its last line. Otherwise only an update is reported.
-    this.changes.logOutcomeLast(outcome, isChanged ? (text) => this.notice(text) : undefined)
+    const endsWithOutcome = this.changes.logAdded(outcome, toAddedConsumerViews(info))
+    // Outside of a terminal, only an update is reported.
+    if (!endsWithOutcome && isChanged) this.notice(outcome)
     return info
   }
 

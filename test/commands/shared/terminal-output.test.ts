@@ -96,6 +96,37 @@ describe('the outcome of a change', () => {
     expect(likeGo.stdout).toMatch(/Description.*three/)
   })
 
+  test.each([
+    ['stream add ONE --subjects one --max-msgs 7 --defaults', 'Maximum Messages: 7', 'ONE'],
+    ['stream copy ORDERS TWO --subjects two', 'Subjects: two', 'TWO'],
+    ['consumer add ORDERS ONE --pull --wait 7s --defaults', 'Ack Wait: 7.00s', 'ORDERS ONE'],
+    ['consumer copy ORDERS WORKER TWO', 'Unprocessed Messages: 0', 'ORDERS TWO'],
+    ['kv add ONE --history 7', 'History Kept: 7', 'ONE'],
+    ['object add ONE --ttl 7h', 'TTL: 7h', 'ONE'],
+  ])('of %s follows only the main settings in a terminal', async (line, row, names) => {
+    const shown = await nats.shownInTerminal(line, {env: {NO_COLOR: '1'}})
+    expect(toLines(shown).length).toBeLessThan(10)
+    expect(shown.stdout).toContain(row)
+    expect(shown.stdout).toContain(`To see all settings: nats ${line.split(' ')[0]} info ${names}`)
+
+    for (const whole of [await nats(line), await nats.shownInTerminal(line, GO)]) {
+      expect(whole.stdout).toContain('Information for')
+      expect(whole.stdout + whole.stderr).not.toContain('To see all settings')
+    }
+  })
+
+  test('of a deletion follows only what is left in a terminal', async () => {
+    await nats.each(['stream add LEFT --subjects left', 'pub left x --count 3 --jetstream'])
+    await nats('object put FILES --name gone', {stdin: 'x'})
+    for (const [line, rest] of [
+      ['stream purge LEFT --keep 2 -f', 'LEFT now has 2 messages'],
+      ['object rm FILES gone -f', 'FILES now uses'],
+    ] as const) {
+      const shown = await nats.shownInTerminal(line)
+      expect(toLines(shown)).toEqual([expect.stringContaining(rest), expect.any(String)])
+    }
+  })
+
   test('stays where scripts find it', async () => {
     const add = 'stream add P --subjects p --defaults'
     for (const result of [await nats(add), await nats.shownInTerminal(add, GO)]) {
