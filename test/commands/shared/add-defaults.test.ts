@@ -29,7 +29,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('without a terminal, on %s', a
   ])('defaults do not change consumer %s with %s', async (name, flags) => {
     const line = `consumer add S ${name} --pull`
     const {config} = await nats.json(`${line} ${flags} --defaults`)
-    await nats.fails(line, 8, `nats consumer edit S ${name}`)
+    await nats.fails(line, 8, 'add --update')
     await nats.fails(`${line} --dry-run`, 8, 'already exists')
     expect((await nats.json(`consumer info S ${name}`)).config).toEqual(config)
 
