@@ -88,7 +88,7 @@ function compilePrintf([format, ...args]: Expression[], toError: ToError): Expre
       kind: 'text',
       evaluate: (values) => write(args.map((arg) => arg.evaluate(values))),
       written: text + args.map(getWritten).join(''),
-      evaluateInserted: (values) => inserted.map((arg) => evaluateInserted(arg, values)).join(''),
+      evaluateInserted: (values) => inserted.flatMap((arg) => evaluateInserted(arg, values)),
     }
   } catch (error) {
     throw toError((error as Error).message, true)

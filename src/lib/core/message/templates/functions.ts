@@ -39,14 +39,14 @@ export type Expression = {
   constantValue?: TemplateValue
   /** For `printf`, whose value has text of the template: that text, and the rest of a value. */
   written?: string
-  evaluateInserted?: (values: TemplateValues) => string
+  evaluateInserted?: (values: TemplateValues) => string[]
 }
 
-/** The part of a value that is not written in the template. */
-export const evaluateInserted = (expression: Expression, values: TemplateValues): string =>
-  expression.constantValue === undefined
-    ? String((expression.evaluateInserted ?? expression.evaluate)(values))
-    : ''
+/** The parts of a value that are not written in the template. */
+export function evaluateInserted(expression: Expression, values: TemplateValues): string[] {
+  if (expression.constantValue !== undefined) return []
+  return expression.evaluateInserted?.(values) ?? [String(expression.evaluate(values))]
+}
 
 /** The text of the template that is part of a value. */
 export const getWritten = ({constantValue, written = ''}: Expression): string =>

@@ -66,7 +66,7 @@ function toPart(expression: Expression, {onWritten, onInsert}: TemplateOptions):
   return {
     kind: expression.kind,
     evaluate(values) {
-      onInsert(evaluateInserted(expression, values))
+      for (const text of evaluateInserted(expression, values)) onInsert(text)
       return expression.evaluate(values)
     },
   }
