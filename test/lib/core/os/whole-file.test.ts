@@ -1,3 +1,4 @@
+import {randomBytes} from 'node:crypto'
 import {readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
@@ -53,6 +54,21 @@ describe('a full disk leaves no incomplete file', async () => {
     expect(stderr).toMatch(/--dump: cannot write .*1\.json: EFBIG/)
     expect(code).toBe(1)
     expect(filesBelow(folder)).toEqual([])
+  })
+
+  test('of a backup, and the error names the file', async () => {
+    const {nats} = await startServer({jetstream: true})
+    const cwd = temporaryFolder()
+    await nats('stream add BIG --subjects big --defaults')
+    await nats('pub big --jetstream --force-stdin', {stdin: randomBytes(50_000).toString('hex')})
+    await nats('backup stream BIG whole', {cwd})
+
+    for (const line of ['backup stream BIG cut', 'backup edit whole cut']) {
+      const {stderr, code} = await nats.shell(`ulimit -f 10; nats ${line}`, {cwd})
+      expect(stderr).toMatch(/cannot write ".*cut.*": EFBIG/)
+      expect(code).toBe(1)
+      expect(readdirSync(cwd)).toEqual(['whole'])
+    }
   })
 
   test('of the code cache, and the command succeeds', async () => {

@@ -1,4 +1,3 @@
-import {writeSync} from 'node:fs'
 import {
   CHUNK_BYTES,
   compressChunk,
@@ -55,11 +54,5 @@ export class ArchiveOutput {
     const compressed = compressChunk(data, this.chunk)
     this.onChunk(compressed.length < data.length ? compressed : storeChunk(data, this.chunk))
     this.size = 0
-  }
-}
-
-export function writeAt(file: number, data: Buffer, position: number): void {
-  for (let at = 0; at < data.length;) {
-    at += writeSync(file, data, at, data.length - at, position + at)
   }
 }

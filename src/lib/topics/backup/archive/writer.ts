@@ -13,7 +13,7 @@ import {
   MAX_NAME_BYTES,
   STATE_NAME,
 } from './format.ts'
-import {ArchiveOutput, writeAt} from './output.ts'
+import {ArchiveOutput} from './output.ts'
 import {PendingFolder} from './pending-folder.ts'
 import {encodeEntry} from './start.ts'
 import {MessageTotals} from './totals.ts'
@@ -53,7 +53,7 @@ export class BackupWriter {
     // This leaves room for the first chunk, whose size does not depend on the state.
     let position = this.encodeStart({}).length
     this.output = new ArchiveOutput((chunk) => {
-      writeAt(this.folder.file, chunk, position)
+      this.folder.write(chunk, position)
       position += chunk.length
     })
   }
@@ -87,7 +87,7 @@ export class BackupWriter {
     try {
       const state = this.totals.toState(this.consumerCount, lastSequence)
       this.output.end()
-      writeAt(this.folder.file, this.encodeStart(state), 0)
+      this.folder.write(this.encodeStart(state), 0)
 
       const description = {config, state, edit, source}
       this.folder.complete(description)

@@ -7,6 +7,7 @@ import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {readNamedText} from '#core/os/files.ts'
 import {partialPath, removeAbandoned} from '#core/os/partial-file.ts'
 import {renameFile} from '#core/os/platform.ts'
+import {withFileName} from '../write-error.ts'
 
 export const SECRET_BYTES = 32
 /** Just below the longest string of Node. */
@@ -67,12 +68,16 @@ export class KeyFileWriter {
     this.separator = ','
     if (this.unwritten.length < WRITE_AT_CHARACTERS) return
 
-    writeFileSync(this.file, this.unwritten)
+    this.write(this.unwritten)
     this.unwritten = ''
   }
 
+  private write(text: string): void {
+    withFileName(this.path, () => writeFileSync(this.file, text))
+  }
+
   finish(): void {
-    writeFileSync(this.file, `${this.unwritten}\n}}\n`)
+    this.write(`${this.unwritten}\n}}\n`)
     fsyncSync(this.file)
     this.close()
     renameFile(this.partial, this.path)
