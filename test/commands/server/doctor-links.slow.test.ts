@@ -145,6 +145,18 @@ test('renamed servers are no quorum, and a rolling restart is well', async () =>
   await expectDoctor(restored[0]!, /^All is well: 3 servers/)
 })
 
+test('a server that has not run since a restart of the cluster is named by its ID', async () => {
+  const {startAll, startMember} = await prepareJetStream()
+  const first = await startAll()
+  await (await connectTo(as('app', first[0]!))).createStream('ORDERS', {num_replicas: 3})
+  await Promise.all(first.map((server) => server.stop()))
+
+  const [n1] = await Promise.all([startMember(0), startMember(1)])
+  await expect
+    .poll(async () => (await nats(`server doctor --timeout 2s --server ${as('sys', n1)}`)).stdout)
+    .toMatch(/^CRITICAL (\w{8}) does not answer\n(.*\n)* {2}ORDERS in account APP: \1 is offline/)
+})
+
 test('a leaf cluster that extends a domain is well', async () => {
   const [h1, h2, l1, l2, leafPort] = (await freePorts(5)) as number[]
   const jetstream = () => `jetstream {store_dir: ${JSON.stringify(temporaryFolder())}}`

@@ -14,6 +14,10 @@ export const listFollowers = (cluster?: ClusterInfo | null): PeerInfo[] =>
     (peer) => typeof peer?.name === 'string',
   )
 
+/** The ID in the name of a peer that has not run since the other servers started. */
+export const findUnnamedPeerId = (name: string): string | undefined =>
+  /^Server name unknown.*peerID: (\w+)\)$/.exec(name)?.[1]
+
 export const listTargets = (cluster?: ClusterInfo | null) =>
   (Array.isArray(cluster?.desired?.replicas) ? cluster.desired.replicas : []).filter(
     (peer) => typeof peer?.name === 'string',
@@ -227,7 +231,8 @@ export function replicaWarnings(cluster: ClusterInfo | null | undefined): string
   if (!cluster?.name) return []
   const down = listDownPeers(cluster)
   return listFollowers(cluster).flatMap((peer) => {
-    const {name, current, lag = 0, active = 0} = peer
+    const {current, lag = 0, active = 0} = peer
+    const name = findUnnamedPeerId(peer.name) ?? peer.name
     const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENT_CONTACT_NS
     if (down.includes(peer)) return [`has an offline replica: ${name}, ${describeContact(peer)}`]
     if (isKeepingUp || isInTransition(peer, cluster)) return []
