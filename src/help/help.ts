@@ -179,7 +179,7 @@ const connectionHelp = (globalFlags: Record<string, Flag>): Parts => [
   'All commands accept these flags, before or after the name of the command.',
   listing('Connection flags', Object.values(globalFlags).map(flagRow)),
   paragraph(
-    'A setting without a flag comes from the environment variable, then from the context. `nats context explain` shows the values in use.',
+    'A flag wins over an environment variable. A variable wins over the selected context, and must agree with one that --context or NATS_CONTEXT names. `nats context explain` shows the values in use.',
   ),
   paragraph(
     'The location of a secret is a path, file://PATH, env://NAME, op://VAULT/ITEM/FIELD (1Password) or a data: URL. For --user, --password and --token, a path needs file://. Files are read again at each reconnect: see `nats help connecting`.',

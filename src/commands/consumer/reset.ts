@@ -3,8 +3,10 @@ import {toRequirement} from '#core/base/server-versions.ts'
 import {NatsCommand} from '#core/command.ts'
 import {confirmationFlags, examples, sequenceFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {hasErrorCode} from '#core/jetstream/api/api-error.ts'
 import {pickStreamAndConsumer} from '#core/jetstream/api/consumers.ts'
 import {resetConsumer} from '#core/jetstream/api/destructive/requests.ts'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
@@ -13,7 +15,10 @@ import {forecastLoss} from '#core/jetstream/loss/forecast.ts'
 import {findSequence} from '#core/jetstream/read/find-sequence.ts'
 import {positionFlag} from '#core/jetstream/read/position.ts'
 import {counted} from '#core/output/human.ts'
+import {SILENT} from '#core/output/reporter.ts'
 import {renderConsumerState} from '#topics/consumer/info.ts'
+
+const isInvalidReset = (error: unknown) => hasErrorCode(error, ErrorCode.ConsumerInvalidReset)
 
 export default class ConsumerReset extends NatsCommand {
   readonly impact = 'deletes'
@@ -72,7 +77,14 @@ export default class ConsumerReset extends NatsCommand {
       flags,
     )
 
-    const info = await resetConsumer(api, reset, announcement)
+    const info = await resetConsumer(api, reset, announcement).catch(async (error) => {
+      // The check of a dry run finds the cause.
+      if (isInvalidReset(error)) {
+        const refusal = await checkReset(api, reset, SILENT).catch((refusal) => refusal)
+        if (isInvalidReset(refusal)) error.hint = refusal.hint
+      }
+      throw error
+    })
 
     this.log(renderConsumerState(info))
     this.changes.logOutcomeLast(`${title} was reset`)

@@ -25,7 +25,7 @@ export default class ContextExplain extends ContextBaseCommand {
   protected override readonly explainsSettings = true
   static override summary = 'Show where each connection setting comes from'
   static override description =
-    'A flag takes precedence over the environment variable, then the context, then the default. --connect connects to each server and shows each step; the exit code is that of the failure, or 9 if only some servers fail.'
+    'A flag wins over an environment variable. A variable wins over the selected context, and must agree with one that --context or NATS_CONTEXT names. --connect connects to each server and shows each step; the exit code is that of the failure, or 9 if only some servers fail.'
   static override examples = examples(
     '',
     'local --connect',

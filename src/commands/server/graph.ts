@@ -30,8 +30,11 @@ export default class ServerGraph extends NatsCommand {
   }
   static override flags = {
     jetstream: Flags.boolean({
-      summary: 'Plot JetStream storage and API requests instead (also -j)',
+      char: 'j',
+      summary: 'Plot JetStream storage and API requests instead',
     }),
+    // As in the Go client, -j is not --json here.
+    json: Flags.boolean({hidden: true, summary: 'Print JSON'}),
   }
 
   async run() {
@@ -54,8 +57,7 @@ export default class ServerGraph extends NatsCommand {
       const {cpu, mem, connections, sent, received, jetstream} = fitToModel(data, STATISTICS)
       const {memory, storage, api} = jetstream.stats
 
-      // -j sets --json, which a graph does not support.
-      if (flags.jetstream || flags.json) {
+      if (flags.jetstream) {
         return {
           'API Requests / second': requestRate(api.total),
           'API Errors / second': errorRate(api.errors),
