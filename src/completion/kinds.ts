@@ -35,7 +35,7 @@ const ENTRIES_BY_KIND = {
   'kv bucket': `
     kv bucket, kv:diff first, kv:diff second, kv BUCKET, bench:kv BUCKET, server:check:kv BUCKET,
     auth:account:exports:kv bucket`,
-  key: 'key, server:check:kv KEY',
+  key: 'key, server:check:kv KEY, kv:del PATTERN',
   'object store': 'object bucket, bench:object BUCKET',
   object: 'object file, object name',
   context: 'context name, context:copy source, --context, --control-context',

@@ -91,6 +91,29 @@ test('the commands of docs/guides/backups.md copy and recover messages', async (
   expect((await server.nats.json('stream info ORDERS_COPY')).state.messages).toBe(3)
 })
 
+test.each(['newest', '2.9'] as const)(
+  'the set-up and the clean-up of docs/guides/scripts.md can be repeated on server %s',
+  async (version) => {
+    const {nats} = await startServer({jetstream: true, version})
+    const page = readFileSync(join(ROOT, 'docs', 'guides', 'scripts.md'), 'utf8')
+    const [setUp, cleanUp] = readExamples(page.slice(page.indexOf('## Set up and clean up'))).map(
+      ({commands}) => ['set -e', ...commands].join('\n'),
+    )
+    const changed = setUp!.replace('7d', '30d').replace('--max-deliver 5', '--max-deliver 9')
+
+    for (const script of [setUp!, setUp!, changed]) {
+      expect(await nats.shell(script)).toMatchObject({code: 0})
+    }
+    expect((await nats.json('stream info EVENTS')).config.max_age).toBe(30 * 86_400e9)
+    expect((await nats.json('consumer info EVENTS AUDIT')).config.max_deliver).toBe(9)
+
+    for (const script of [cleanUp!, cleanUp!]) {
+      expect(await nats.shell(script)).toMatchObject({code: 0})
+    }
+    expect((await nats('stream ls --names')).stdout).toBe('')
+  },
+)
+
 test('the commands of docs/guides/scripts.md print what it shows', async () => {
   const server = await startServer({jetstream: true})
   const page = readFileSync(join(ROOT, 'docs', 'guides', 'scripts.md'), 'utf8')
