@@ -85,7 +85,7 @@ await compare([
     bare: () => load(bare('import', 'INTO', file)),
   },
   {
-    name: `kv del --pattern, ${ENTRIES} keys (goal: as fast as kv import)`,
+    name: `kv del --pattern, ${ENTRIES} keys, next to their import`,
     prepare: async () => {
       await makeBucket('WATCH', ENTRIES)
       await timed(1, [BIN, 'kv', 'export', 'WATCH', '--output', file])
