@@ -1,25 +1,15 @@
 // Writes the record with which a shell or command describes itself as a parent.
+
 import {dirname, resolve} from 'node:path'
 import {requestUrl} from '#core/wire/server.ts'
 import {contextFolder, type SavedContext} from './context-store/store.ts'
 import type {Origin, Parent, Passed, Variables} from './inheritance.ts'
 import {PARENT_VARIABLE} from './parent.ts'
 import {contextSettings} from './settings/context-settings.ts'
-import type {SettingName, Settings} from './settings/settings.ts'
+import type {Settings} from './settings/settings.ts'
+import {listSettings, type SettingName} from './settings/table.ts'
 
-/** What a command needs to reach the same servers and streams with another login. */
-const ROUTE: SettingName[] = [
-  'server',
-  'socks-proxy',
-  'http-proxy',
-  'tlsca',
-  'tlscert',
-  'tlskey',
-  'tlsname',
-  'tlsfirst',
-  'js-domain',
-  'js-api-prefix',
-]
+const ROUTE: SettingName[] = listSettings('route')
 
 type Description = {
   settings: Settings

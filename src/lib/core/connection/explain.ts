@@ -9,11 +9,11 @@ import {formatMaskedUrl} from './settings/servers.ts'
 import {
   describeSource,
   type Setting,
-  type SettingName,
   type SettingSource,
   type Settings,
 } from './settings/settings.ts'
 import {shownUrl} from './settings/shown-urls.ts'
+import type {SettingName} from './settings/table.ts'
 
 /** A setting without secrets; `value` and `source` are null if it is not set. */
 export type ShownSetting = {

@@ -2,6 +2,7 @@
 // --command. It sets variables such as NATS_URL for other clients, and lists them in a record. This
 // file compares that record with the environment, to tell the parent's settings from the user's.
 import {isSameAddress} from '#core/wire/server.ts'
+import type {Context} from './context-store/context.ts'
 import type {SavedContext} from './context-store/store.ts'
 import {parseUnusedServers} from './settings/servers.ts'
 import type {GivenFlags, SettingSource} from './settings/settings.ts'
@@ -24,11 +25,11 @@ export type Parent = {
   /** The file of the context that a command can name without leaving the parent's connection. */
   ownContextPath?: string
   /** All connection variables as the parent left them, also those without a value. */
-  variables?: (Passed & {variable: string})[]
+  variables: (Passed & {variable: string})[]
   /** The connection flags of a shell that are not in variables. */
   flags?: Passed[]
   /** The flags that reach its servers, without a login. `key` is their name in a context. */
-  route?: (Passed & {key: string})[]
+  route: (Passed & {key: keyof Context})[]
   /** It is a shell with --server, whose other flags are meant for that server. */
   isShellWithServer?: boolean
 }
@@ -51,7 +52,7 @@ const PAIRS = [
 ]
 
 export function readInheritance(parent: Parent, line: LineFlags, env: Variables): Inheritance {
-  const {variables = [], flags = []} = parent
+  const {variables, flags = []} = parent
   const changed = variables.filter(({variable, value}) => (env[variable] || '') !== (value || ''))
   const ofProgram = changed
     .filter(({variable}) => env[variable])
@@ -75,7 +76,7 @@ export function readInheritance(parent: Parent, line: LineFlags, env: Variables)
   }
 }
 
-function isServerOf({route = []}: Parent, urls = ''): boolean {
+function isServerOf({route}: Parent, urls = ''): boolean {
   const own = parseUnusedServers(String(route.find(({setting}) => setting === 'server')?.value))
   const given = parseUnusedServers(urls)
   return given.length > 0 && given.every((server) => own.some((one) => isSameAddress(one, server)))

@@ -1,7 +1,7 @@
 import {READ_ONLY} from '#core/connection/context-store/context.ts'
 import {listContexts} from '#core/connection/context-store/store.ts'
-import {textSettings} from '#core/connection/settings/settings.ts'
 import {shownServers} from '#core/connection/settings/shown-urls.ts'
+import {textSettings} from '#core/connection/settings/table.ts'
 import {ListView, wholeListSource} from './list.ts'
 import {type BrowsePage, createPage} from './view.ts'
 

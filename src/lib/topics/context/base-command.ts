@@ -1,7 +1,7 @@
 import {parsePlainJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {booleanSettings, textSettings} from '#core/connection/settings/settings.ts'
+import {SETTINGS} from '#core/connection/settings/table.ts'
 import {globalFlags} from '#core/flags/flags.ts'
 import {SHELL_FLAGS} from '#core/program.ts'
 
@@ -10,9 +10,7 @@ import {SHELL_FLAGS} from '#core/program.ts'
  * one, such as --timeout, is not saved. `env` is the environment variable.
  */
 export const savedSettings: Record<string, {key?: string; env?: string}> = {
-  ...textSettings,
-  ...booleanSettings,
-  nsc: {key: 'nsc'},
+  ...SETTINGS,
   description: {key: 'description'},
   decode: {key: 'decode'},
   schema: {key: 'schema'},

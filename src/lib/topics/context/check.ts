@@ -3,6 +3,7 @@ import {shellLine} from '#core/base/text.ts'
 import {parseDecode} from '#core/codecs/kind.ts'
 import {contextPath, readContext, type SavedContext} from '#core/connection/context-store/store.ts'
 import {needsProgram} from '#core/connection/login/secrets.ts'
+import {listSettings} from '#core/connection/settings/table.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext} from './masked.ts'
 import {describeMissingReferences} from './references.ts'
@@ -67,7 +68,7 @@ async function findSettingsFaults(saved: SavedContext): Promise<string[]> {
       for (const name of ['nsc', 'creds', 'nkey', 'jwt', 'seed'] as const) delete settings[name]
     }
     if ([tlscert, tlskey, tlsca].some(needsProgram)) {
-      for (const name of ['tlscert', 'tlskey', 'tlsca'] as const) delete settings[name]
+      for (const name of listSettings('tls file')) delete settings[name]
     }
     await prepare(settings)
     return []

@@ -1,6 +1,7 @@
 // A reference is a setting of a context that says where a secret or a certificate is. Its value is
 // a location: a path, file://…, env://NAME, op://… (1Password), nsc://…, or a data: URL with
 // the content. The JWT and the seed can also be inline, which means that the value is the secret.
+
 import {accessSync, constants, statSync} from 'node:fs'
 import {isAbsolute, resolve} from 'node:path'
 import {MASK, mayBeSecret} from '#core/base/secrets.ts'
@@ -11,8 +12,9 @@ import {
   NOT_A_FILE,
   shownLocation,
 } from '#core/connection/login/location.ts'
+import {listSettings, SETTINGS} from '#core/connection/settings/table.ts'
 
-const referenceKeys = ['creds', 'nkey', 'user_jwt', 'user_seed', 'cert', 'key', 'ca'] as const
+const referenceKeys = listSettings('location').map((name) => SETTINGS[name].key)
 export type ReferenceKey = (typeof referenceKeys)[number]
 
 export const isReferenceKey = (key: string): key is ReferenceKey =>
@@ -62,7 +64,7 @@ export function withAbsolutePaths(settings: Partial<Context>): Partial<Context> 
   const resolved = {...settings}
   // First the file:// URLs, which user, password and token can be too. Like plain paths, they are
   // kept if they begin with `~` or `$`.
-  for (const key of [...referenceKeys, 'user', 'password', 'token'] as const) {
+  for (const key of listSettings('location', 'text secret').map((name) => SETTINGS[name].key)) {
     const value = settings[key] ?? ''
     const path = /^file:\/\/[^~$]/.test(value) ? filePath(value) : undefined
     if (path && !isAbsolute(path)) {

@@ -1,5 +1,6 @@
 import {MASK} from '#core/base/secrets.ts'
 import {type Context, contextKeys} from '#core/connection/context-store/context.ts'
+import {LOGIN_SETTINGS, SETTINGS} from '#core/connection/settings/table.ts'
 import type {ReplacedSetting} from '#core/output/layout/replaced.ts'
 import {maskedValue} from './masked.ts'
 
@@ -20,19 +21,7 @@ export function listReplaced(
     .map((key) => ({name: key, old: show(before, key), new: show(after, key)}))
 }
 
-const SERVER_AND_LOGIN: (keyof Context)[] = [
-  'url',
-  'user',
-  'password',
-  'token',
-  'creds',
-  'nsc',
-  'nkey',
-  'user_jwt',
-  'user_seed',
-  'cert',
-  'key',
-]
+const SERVER_AND_LOGIN = (['server', ...LOGIN_SETTINGS] as const).map((name) => SETTINGS[name].key)
 
 /** The keys of the server and the login that get another value, or that overrule a login in the URL. */
 export const listReplacedServerAndLogin = (before: Context, after: Context): string[] =>

@@ -2,17 +2,14 @@
 // secret is: it is a path, or a URL such as env://NAME. The settings user, password and token
 // normally hold the secret itself. They are read as a location only if they are a "reference",
 // which is unlikely to be a password: env://, file://, op://, data:, or a path like /dev/stdin.
+
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {MASK} from '#core/base/secrets.ts'
 import {truncate} from '#core/base/text.ts'
 import {identifyReadOnceFile, readWhole} from '#core/os/files.ts'
-import {
-  describeSource,
-  type Setting,
-  type SettingName,
-  type Settings,
-} from '../settings/settings.ts'
+import {describeSource, type Setting, type Settings} from '../settings/settings.ts'
+import {listSettings, type SettingName} from '../settings/table.ts'
 import {
   DESCRIPTOR,
   describeReadError,
@@ -86,8 +83,7 @@ function openFile(location: string, where: string, mayBeSecretItself = false): (
   }
 }
 
-/** These settings are the secret itself, unless they are a reference. */
-export const TEXT_SECRETS = ['user', 'password', 'token'] as const
+export const TEXT_SECRETS = listSettings('text secret')
 export const isReference = (text: string): boolean =>
   /^((env|file|op):\/\/|data:[^,]*,)/.test(text) || DESCRIPTOR.test(text)
 

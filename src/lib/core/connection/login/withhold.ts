@@ -7,8 +7,9 @@ import {isSameHost, type Server} from '#core/wire/server.ts'
 import {readExecSession} from '../context-store/exec.ts'
 import {parseUnusedServers} from '../settings/servers.ts'
 import type {NamedContext, Setting, Settings} from '../settings/settings.ts'
+import {listSettings} from '../settings/table.ts'
 
-const SECRETS = ['password', 'token', 'creds', 'nsc', 'jwt'] as const
+const SECRETS = listSettings('replayable')
 
 /**
  * Removes the secrets of a selected context, unless it lists the hosts of all servers.

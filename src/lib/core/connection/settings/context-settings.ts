@@ -1,9 +1,12 @@
-import {booleanSettings, type SettingName, textSettings} from './settings.ts'
+import type {Context} from '../context-store/context.ts'
+import {SETTINGS, type SettingName} from './table.ts'
+
+type ContextSetting = {name: SettingName; env?: string; key: keyof Context}
+
+/** These are saved too, but say nothing about the servers or the login. nsc has no flag. */
+const OTHERS = ['colors', 'minimal-requests', 'nsc']
 
 /** The settings that belong to a context, and must not be mixed with those of another one. */
-export const contextSettings: {name: SettingName; env?: string; key: string}[] = Object.entries({
-  ...textSettings,
-  tlsfirst: booleanSettings.tlsfirst,
-}).flatMap(([name, names]) =>
-  'key' in names && name !== 'colors' ? {name: name as SettingName, ...names} : [],
+export const contextSettings = Object.entries(SETTINGS).flatMap(([name, declaration]) =>
+  'key' in declaration && !OTHERS.includes(name) ? ({name, ...declaration} as ContextSetting) : [],
 )

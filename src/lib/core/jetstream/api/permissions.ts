@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
+import {hasLogin} from '#core/connection/settings/settings.ts'
 
 /**
  * How much a command needs a request, which decides when it is omitted:
@@ -35,11 +36,6 @@ export const describeRefusal = (
 
 /** A refusal takes one round trip, but a stream without a leader never responds. */
 const FIRST_RESPONSE_MS = 1000
-
-const LOGINS = ['user', 'token', 'creds', 'nsc', 'nkey', 'jwt', 'tlscert'] as const
-
-const hasLogin = (settings: Settings): boolean =>
-  LOGINS.some((name) => settings[name]) || settings.server.value.some(({user}) => user)
 
 /**
  * What one command has found out about the permissions of its user. The server logs each refused

@@ -1,10 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {
-  describeSource,
-  resolveSettings,
-  type Settings,
-  textSettings,
-} from '#core/connection/settings/settings.ts'
+import {describeSource, resolveSettings, type Settings} from '#core/connection/settings/settings.ts'
+import {textSettings} from '#core/connection/settings/table.ts'
 import {formatUrl} from '#core/wire/server.ts'
 
 const context = (values: object) => ({name: 'dev', context: values as Record<string, unknown>})
