@@ -21,7 +21,8 @@ export default class KvInfo extends NatsCommand {
     const info = await readBucket(api, KV, bucket, infoFromAnyReplica)
 
     this.log(renderKvInfo(info))
-    const warnings = streamWarnings(info, await readOrigin(api, info))
+    const {origin} = await readOrigin(api, info.config.mirror)
+    const warnings = streamWarnings(info, origin)
     for (const warning of warnings) this.reporter.warnUnlessJson(warning)
     return {bucket, ...info}
   }

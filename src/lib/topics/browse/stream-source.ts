@@ -166,7 +166,8 @@ async function readStream(
       (await ifFound(limitListing(() => readConsumers(api, name), count))) ?? []
     const consumers = count > 0 ? await api.optional(list) : []
     const problem = consumers ? undefined : describeRefusal(api, 'list its consumers')
-    return {name, info, consumers: consumers ?? [], problem, origin: await readOrigin(api, info)}
+    const {origin} = await readOrigin(api, info.config.mirror)
+    return {name, info, consumers: consumers ?? [], problem, origin}
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return {

@@ -58,7 +58,7 @@ async function checkMirror(api: JetStreamApi, {backup}: RestorePlan, plans: Rest
   if (!config.mirror || !hasStarted(backup)) return undefined
 
   const originPlan = plans.find((plan) => copiesFrom(config, plan.backup.config))
-  const origin = originPlan?.backup ?? (await readOrigin(api, backup))
+  const origin = originPlan?.backup ?? (await readOrigin(api, config.mirror)).origin
   if (!origin) return undefined
 
   const hole = state.last_seq > 0 ? describeHole(config.mirror, state.last_seq, origin) : undefined
