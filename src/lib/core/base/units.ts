@@ -67,8 +67,10 @@ export function formatNanoseconds(
   return parts.join('') || '0s'
 }
 
+export const isNow = (text: string): boolean => /^now$/i.test(text)
+
 /** `now` is the shortest age. Use it before a duration is parsed as a time in the past. */
-export const nowAsZero = (text: string): string => (/^now$/i.test(text) ? '0s' : text)
+export const nowAsZero = (text: string): string => (isNow(text) ? '0s' : text)
 
 /** Like parseNanoseconds, but in milliseconds with fractions. */
 export function parseMilliseconds(text: string): number | undefined {

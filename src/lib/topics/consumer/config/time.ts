@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {parseInteger} from '#core/base/integers.ts'
-import {parseMilliseconds, parseTime, toRfc3339} from '#core/base/units.ts'
+import {isNow, parseMilliseconds, parseTime, toRfc3339} from '#core/base/units.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 
 /** Values of --deliver, of the Go client and of the API. */
@@ -15,7 +15,7 @@ const POLICIES: Record<string, string> = {
 
 /** The milliseconds of a --deliver such as `1h` or `now`. `0` may be meant as a sequence. */
 export function parseStartAge(text = ''): number | undefined {
-  if (/^now$/i.test(text)) return 0
+  if (isNow(text)) return 0
   const ago = parseMilliseconds(text) ?? 0
   return ago > 0 ? ago : undefined
 }

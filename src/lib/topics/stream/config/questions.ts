@@ -6,7 +6,7 @@ import {CliError, ExitCode, type UsageError} from '#core/base/errors.ts'
 import {type Integer, parseInteger} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
-import {NS_PER_MS, toRfc3339} from '#core/base/units.ts'
+import {isNow, NS_PER_MS, toRfc3339} from '#core/base/units.ts'
 import {readDurationLimit, readLimit, readSizeLimit} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
@@ -320,8 +320,7 @@ async function askMirrorOrSource(given: string, kind: 'mirror' | 'source'): Prom
 
 type Ask = (question: string, check?: AnswerCheck, initial?: string) => Promise<string>
 
-const readTime = (text: string) =>
-  /^now$/i.test(text) ? new Date().toISOString() : toRfc3339(text)
+const readTime = (text: string) => (isNow(text) ? new Date().toISOString() : toRfc3339(text))
 
 async function askStart(label: string, ask: Ask): Promise<Partial<StreamSource>> {
   const capitalized = label.charAt(0).toUpperCase() + label.slice(1)
