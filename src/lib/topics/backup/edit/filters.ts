@@ -9,13 +9,12 @@ import type {EditFlags} from './flags.ts'
 
 export type FilterKind = 'sequence' | 'time' | 'subject' | 'header' | 'payload'
 
-/** Returns the first kind of filter that drops a message, or undefined to keep it. */
-export type MessageFilter = (message: ArchivedMessage) => FilterKind | undefined
-
 type Test<T = ArchivedMessage> = (value: T) => boolean
 
+export type MessageFilter = {kind: FilterKind; keeps: Test}
+
 /** @throws UsageError for invalid values, and ranges that cannot contain anything */
-export function createFilter(flags: EditFlags): MessageFilter {
+export function createFilters(flags: EditFlags): MessageFilter[] {
   const tests: [FilterKind, Test | undefined][] = [
     ['sequence', createSequenceTest(flags)],
     ['time', createTimeTest(flags)],
@@ -23,7 +22,7 @@ export function createFilter(flags: EditFlags): MessageFilter {
     ['header', createTest(flags, 'header', parseHeader, ({headers}) => decodeHeaders(headers))],
     ['payload', createTest(flags, 'payload-match', parsePayload, ({body}) => body.toString())],
   ]
-  return (message) => tests.find(([, passes]) => passes && !passes(message))?.[0]
+  return tests.flatMap(([kind, keeps]) => (keeps ? {kind, keeps} : []))
 }
 
 function createSequenceTest(flags: EditFlags): Test {

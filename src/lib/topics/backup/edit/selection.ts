@@ -40,9 +40,11 @@ export class Selection {
   droppedChunks = 0
   /** The number and the total length of the subjects that the first pass had to remember. */
   readonly subjectState = {keys: 0, bytes: 0}
-  /** Each pass has its own filter, which remembers the keys that have passed. */
-  private readonly firstFilter: MessageFilter
-  private readonly filter: MessageFilter
+  private readonly filters: MessageFilter[]
+  /** Whether the delete markers of a kept key pass the filters for headers and payloads. */
+  private readonly keepsMarkers: boolean
+  /** With `keepsMarkers`: the keys of which a value has passed the filters, in each pass. */
+  private readonly keptKeys = {first: new Set<string>(), second: new Set<string>()}
   private readonly isBucket: boolean
   private readonly isCompacting: boolean
   private readonly keptPerSubject: number | undefined
@@ -50,14 +52,13 @@ export class Selection {
   private readonly remaining = new Map<string, number>()
 
   /** @throws UsageError for --kv-compact on another stream */
-  constructor(filter: MessageFilter, flags: EditFlags, config: StreamConfig) {
+  constructor(filters: MessageFilter[], flags: EditFlags, config: StreamConfig) {
+    this.filters = filters
     this.isBucket = config.name.startsWith('KV_')
     this.excludesMarkers =
       flags['exclude-header']?.some((text) => MARKER_HEADER.test(text)) ?? false
-    const needsMarkers =
+    this.keepsMarkers =
       this.isBucket && !this.excludesMarkers && CONTENT_FLAGS.some((name) => flags[name])
-    this.firstFilter = needsMarkers ? keepMarkers(filter) : filter
-    this.filter = needsMarkers ? keepMarkers(filter) : filter
     this.isCompacting = flags['kv-compact'] === true
     this.keptPerSubject = this.isCompacting ? 1 : flags['last-per-subject']
 
@@ -75,7 +76,7 @@ export class Selection {
 
   /** Takes a message of the first pass. */
   count(message: ArchivedMessage): void {
-    if (this.firstFilter(message)) return
+    if (this.findDroppingFilter(message, this.keptKeys.first)) return
 
     const subject = getExactSubject(message)
     const count = this.remaining.get(subject) ?? 0
@@ -88,13 +89,27 @@ export class Selection {
 
   /** Call it once for each message, in order. */
   keeps(message: ArchivedMessage): boolean {
-    const reason = this.filter(message) ?? this.countDownSubject(message)
+    const reason =
+      this.findDroppingFilter(message, this.keptKeys.second) ?? this.countDownSubject(message)
     if (!reason) return true
 
     this.dropped[reason]++
     if (/^\$O\.[^.]+\.C\./.test(message.subject)) this.droppedChunks++
     if (isByContent(reason) && this.isBucket && isDeleteMarker(message)) this.droppedMarkers++
     return false
+  }
+
+  private findDroppingFilter(
+    message: ArchivedMessage,
+    keptKeys: Set<string>,
+  ): FilterKind | undefined {
+    const kind = this.filters.find(({keeps}) => !keeps(message))?.kind
+    if (!this.keepsMarkers) return kind
+
+    // Without its delete marker, a key would be back.
+    const key = getExactSubject(message)
+    if (!kind) keptKeys.add(key)
+    return isByContent(kind) && keptKeys.has(key) && isDeleteMarker(message) ? undefined : kind
   }
 
   /** Returns the reason to drop the message, or undefined to keep it. */
@@ -120,17 +135,6 @@ const CONTENT_FLAGS = [
 const MARKER_HEADER = /^(KV-Operation|Nats-Marker-Reason)(:|$)/i
 
 const isByContent = (reason?: string): boolean => reason === 'header' || reason === 'payload'
-
-/** Lets the delete markers of a key pass after one of its values, or the key would be back. */
-function keepMarkers(filter: MessageFilter): MessageFilter {
-  const keptKeys = new Set<string>()
-  return (message) => {
-    const reason = filter(message)
-    const key = getExactSubject(message)
-    if (!reason) keptKeys.add(key)
-    return isByContent(reason) && keptKeys.has(key) && isDeleteMarker(message) ? undefined : reason
-  }
-}
 
 const isDeleteMarker = ({headers}: ArchivedMessage): boolean =>
   headers.length > 0 && readOperation(decodeHeaders(headers)).operation !== 'PUT'
