@@ -137,6 +137,7 @@ export class Acknowledger {
   /** Acknowledges messages unless the reader of stdout exits and leaves them unread. */
   sendWhenRead(block: AckBlock): void {
     const {waitingForReader} = this
+    // If the output is closed, the wait fails, and the messages stay unacknowledged.
     const sending: Promise<void> = ifSuccessful(
       this.waitUntilRead(block).then(() => this.send(block.replies)),
     ).finally(() => waitingForReader.delete(sending))
