@@ -1,5 +1,5 @@
 import {afterEach, describe, expect, test, vi} from 'vitest'
-import {explainFailure} from '#core/connection/failure.ts'
+import {explainAttempt} from '#core/connection/explain-attempt.ts'
 import {resolveSettings} from '#core/connection/settings/settings.ts'
 import {operatorAuth, passwordAuth, secretFile} from '#support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
@@ -84,7 +84,7 @@ describe('a failure at the default server', () => {
     const error = Object.assign(new Error('refused'), {code: 'ECONNREFUSED'})
     const server = settings.server.value[0]!
     const login = {sent: [], unused: []}
-    return explainFailure({error, stage: 'connect', server, settings, login}).hint
+    return explainAttempt({error, stage: 'connect', server, settings, login}).hint
   }
 
   test('names the saved contexts, unless one is selected or a server is given', async () => {

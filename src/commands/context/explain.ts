@@ -1,4 +1,5 @@
 import {CliError} from '#core/base/errors.ts'
+import type {Probe} from '#core/connection/probe.ts'
 import {
   probeSections,
   type ShownLogin,
@@ -6,8 +7,7 @@ import {
   settingsSections,
   showLogins,
   showSettings,
-} from '#core/connection/explain.ts'
-import type {Probe} from '#core/connection/probe.ts'
+} from '#core/connection/show-settings.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
 import {renderRecord} from '#core/output/layout/record.ts'
 import {ContextBaseCommand} from '#topics/context/base-command.ts'

@@ -5,7 +5,12 @@
 // in its INFO. After a lost connection, all are tried in "rounds" until the outage ends. A "silent"
 // address neither answers nor refuses, so an attempt on it ends only with its time limit.
 import {formatAddress, hostAndPort, type Server} from '#core/wire/server.ts'
-import {type ConnectionFailure, connectionError, type FailureKind, lostError} from './errors.ts'
+import {
+  type ConnectionFailure,
+  connectionError,
+  type FailureKind,
+  lostError,
+} from './final-error.ts'
 
 /**
  * An address to connect to. For a given one, both fields are the same object. An advertised one has

@@ -7,8 +7,8 @@ import {bytes} from '#core/output/human.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import {type ConnectStage, formatUrl, type Server, type StageResult} from '#core/wire/server.ts'
 import {closeConnection} from './connect.ts'
-import {type ConnectionFailure, connectionError} from './errors.ts'
-import {explainFailure, type FailedAttempt} from './failure.ts'
+import {explainAttempt, type FailedAttempt} from './explain-attempt.ts'
+import {type ConnectionFailure, connectionError} from './final-error.ts'
 import {type Prepared, prepare} from './prepare.ts'
 import {Session, type SessionOptions} from './session.ts'
 import type {Settings} from './settings/settings.ts'
@@ -87,7 +87,7 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   } catch (error) {
     if (!failedAttempt) throw error
     finishStep(failedAttempt.stage, 'failed')
-    return toFailedProbe(explainFailure(failedAttempt))
+    return toFailedProbe(explainAttempt(failedAttempt))
   }
 
   try {

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import {Attempts} from '#core/connection/attempts.ts'
-import type {FailureKind} from '#core/connection/errors.ts'
+import type {FailureKind} from '#core/connection/final-error.ts'
 import {parseServers} from '#core/connection/settings/servers.ts'
 import {generator} from '#support/random/random.ts'
 

@@ -1,3 +1,4 @@
+// What `context explain` prints: the settings with their sources, and the steps of a connection.
 import {MASK} from '#core/base/secrets.ts'
 import {bytes, duration, goDuration} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
