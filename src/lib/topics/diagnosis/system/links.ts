@@ -3,10 +3,8 @@
 import {NOT_CHECKED, type ObjectProblem} from '#core/output/layout/findings.ts'
 import type {ServerFacts} from '../server-facts.ts'
 import {formatNames} from '../thresholds/status.ts'
-import {checkEachServer} from './rules.ts'
+import {checkEachServer, type WithKind} from './rules.ts'
 import type {System} from './system.ts'
-
-export const WITHOUT_ROUTES = 'is connected to none of its routes'
 
 const LOOPBACK = /^(localhost|127\.0\.0\.1|::1)$/
 
@@ -22,11 +20,11 @@ const listRoutesToPeers = ({routes, clusterPort}: ServerFacts): string[] =>
 export const isIsolated = ({routes}: System, server: ServerFacts): boolean =>
   routes.get(server.id)?.size === 0 && listRoutesToPeers(server).length > 0
 
-export const missingRoutes = (system: System): ObjectProblem[] => [
+export const missingRoutes = (system: System): (ObjectProblem & WithKind)[] => [
   ...checkEachServer(
     system,
     (server) => isIsolated(system, server) && describeIsolated(system, server),
-  ),
+  ).map((problem) => ({...problem, kind: 'isolated' as const})),
   ...findUnconnectedPairs(system),
 ]
 
@@ -37,7 +35,7 @@ function describeIsolated({servers}: System, server: ServerFacts): string {
     (one) => one.cluster !== cluster && one.routes.some((url) => routes.includes(url)),
   )
   const names = other ? `; it is in cluster ${cluster}, and ${other.name} in ${other.cluster}` : ''
-  return `${WITHOUT_ROUTES} (${formatNames(listRoutesToPeers(server))})${names}`
+  return `is connected to none of its routes (${formatNames(listRoutesToPeers(server))})${names}`
 }
 
 /** The messages of one server of such a pair do not reach the other. */
