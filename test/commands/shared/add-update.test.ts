@@ -183,3 +183,38 @@ test('the error of a conflict names the flag only where it helps', async () => {
     expect([code, stderr]).toEqual([8, expect.not.stringContaining('--update')])
   }
 })
+
+describe('settings that cannot be undone or changed', async () => {
+  const {nats} = await startServer({jetstream: true})
+  await nats.each([
+    'stream add MEM --subjects mem --storage memory',
+    'kv add MEM --storage memory',
+    'consumer add MEM C --pull --deliver new',
+  ])
+
+  test.each([
+    ['stream add MEM --subjects mem --max-age 1d', '--storage file'],
+    ['kv add MEM --history 3', '--storage file'],
+    ['consumer add MEM C --pull --max-deliver 3', '--deliver all'],
+  ])('%s advises --update, unless it has %s', async (line, fixed) => {
+    await nats.fails(`${line} ${fixed}`, 8, 'cannot be changed')
+    await nats.fails(line, 8, 'add --update')
+    expect(await nats(`${line} --update`)).toMatchObject({code: 0})
+  })
+
+  test('--update does not confirm a seal', async () => {
+    await nats('stream add OPEN --subjects open')
+    const file = join(temporaryFolder(), 'sealed.json')
+    writeFileSync(file, '{"sealed": true}')
+    await nats.fails(['stream', 'add', 'OPEN', '--config', file, '--update'], 2, '--force')
+    expect((await nats.json('stream info OPEN')).config.sealed).toBe(false)
+  })
+
+  test('--pause pauses again', async () => {
+    const pause = async (time: string) =>
+      (await nats.json(`consumer add MEM P --pull --pause ${time} --defaults --update`)).config
+        .pause_until
+    const first = await pause('1ms')
+    expect(Date.parse(await pause('30s')) - Date.parse(first)).toBeGreaterThan(29_000)
+  })
+})
