@@ -4,11 +4,12 @@
 // If a batch ends early, a new one continues with the messages that are not "finished": neither
 // stored nor refused. The latency is the time from a write to the acknowledgement that covers it.
 
-import {nuid} from '@nats-io/nats-core'
+import {randomBytes} from 'node:crypto'
 import {isObject, type Json, parseJson} from '#core/base/json.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {type Vary, writeDigits} from '#core/wire/frames.ts'
+import {getLink} from '#core/wire/link.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
@@ -79,6 +80,9 @@ function addReplySubject(
   template.vary.push(createFieldWriter)
 }
 
+/** `sentAfter` is `sent` of the batch after the write, and `sentBytes` that of the link. */
+type Write = {sentAfter: number; sentBytes: number; latencyStart: number; block: Buffer}
+
 /** The progress of one batch. */
 class Batch {
   readonly run: ClientRun
@@ -86,8 +90,8 @@ class Batch {
   readonly finishedBefore: number
   /** Messages that remain for this batch. */
   readonly count: number
-  /** In the order of sending. `sentAfter` is the value of `sent` after the write. */
-  readonly unstoredWrites: {sentAfter: number; latencyStart: number; block: Buffer}[] = []
+  /** In the order of sending. */
+  readonly unstoredWrites: Write[] = []
 
   /** The messages of this batch that `write` has sent. */
   sent = 0
@@ -171,7 +175,8 @@ class FastPublisher {
     this.client = client
 
     const inbox = client.receiveReplies({message: (frame) => this.receive(frame)})
-    this.replyPrefix = `${inbox}.${nuid.next()}`
+    // The server parses this ID in each message, so it is short.
+    this.replyPrefix = `${inbox}.${randomBytes(6).toString('base64url')}`
 
     const body = getBody(options)
     const template = createTemplate(client, plan, body)
@@ -280,7 +285,9 @@ class FastPublisher {
     batch.progressedAt = clock()
 
     while (unstoredWrites[0] && unstoredWrites[0].sentAfter <= stored) {
-      const {latencyStart, block} = unstoredWrites[0]
+      const {latencyStart, block, sentBytes} = unstoredWrites[0]
+      // Otherwise the link needs PINGs, whose PONGs cost the server a write each.
+      getLink(this.client.connection).noteConfirmed(sentBytes)
       unstoredWrites.shift()
       tally.latencies.record(batch.progressedAt - latencyStart)
       this.spareBlocks.push(block)
@@ -348,11 +355,12 @@ class FastPublisher {
     const {run, finishedBefore, sent} = batch
     const block = this.spareBlocks.pop() ?? frames.copy()
     const latencyStart = run.pace ? run.pace.latencyStart(finishedBefore + sent) : clock()
-    batch.unstoredWrites.push({sentAfter: sent + count, latencyStart, block})
 
     replyFields.operation = operation
     this.client.send(frames.fill(block, replyFields.firstMessageNumber + sent, count))
     batch.sent += count
+    const {sentBytes} = getLink(this.client.connection)
+    batch.unstoredWrites.push({sentAfter: batch.sent, latencyStart, block, sentBytes})
     run.tally.sentUpTo(finishedBefore + batch.sent)
   }
 }
