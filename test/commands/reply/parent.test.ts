@@ -45,6 +45,12 @@ test('the program does not get a login from flags', async () => {
   expect((await ask(responder, 'ask', 'nats rtt 1')).stderr).toContain('does not pass on the login')
 })
 
+test('a password that the program inherits is no login of its own', async () => {
+  const responder = `reply ask --server ${stage.url} --user app --no-context`
+  const {stderr} = await ask(responder, 'ask', 'nats rtt 1', {NATS_PASSWORD: password})
+  expect(stderr).toContain('does not pass on the login')
+})
+
 test('with NATS_COMPAT=go, the program uses the selected context', async () => {
   const {reply} = await ask('reply ask --context stage', 'ask', 'nats rtt 1', {NATS_COMPAT: 'go'})
   expect(reply).toContain(`nats://127.0.0.1:${prod.port}:`)

@@ -5,9 +5,8 @@ import {requestUrl} from '#core/wire/server.ts'
 import {contextFolder, type SavedContext} from './context-store/store.ts'
 import type {Origin, Parent, Passed, Variables} from './inheritance.ts'
 import {PARENT_VARIABLE} from './parent.ts'
-import {contextSettings} from './settings/context-settings.ts'
 import type {Settings} from './settings/settings.ts'
-import {listSettings, type SettingName} from './settings/table.ts'
+import {contextSettings, listSettings, type SettingName} from './settings/table.ts'
 
 const ROUTE: SettingName[] = listSettings('route')
 

@@ -4,7 +4,7 @@ import {bytes, duration, goDuration} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import {formatUrl} from '#core/wire/server.ts'
 import {chooseLogin} from './login/auth.ts'
-import {LOCATIONS, shownLocation} from './login/location.ts'
+import {shownLocation} from './login/location.ts'
 import type {Probe, ProbeStep} from './probe.ts'
 import {formatMaskedUrl} from './settings/servers.ts'
 import {
@@ -14,7 +14,7 @@ import {
   type Settings,
 } from './settings/settings.ts'
 import {shownUrl} from './settings/shown-urls.ts'
-import type {SettingName} from './settings/table.ts'
+import {hasFact, type SettingName} from './settings/table.ts'
 
 /** A setting without secrets; `value` and `source` are null if it is not set. */
 export type ShownSetting = {
@@ -49,8 +49,6 @@ const LABELS: Record<SettingName, string> = {
   'js-event-prefix': 'JS Event Prefix',
   colors: 'Color Scheme',
 }
-/** Settings with the location of a secret, or by mistake the secret itself. */
-const MAY_BE_SECRET = new Set<SettingName>([...LOCATIONS, 'nsc'])
 
 export const showSettings = (settings: Settings): ShownSetting[] =>
   (Object.keys(LABELS) as SettingName[]).map((setting) => ({
@@ -68,9 +66,11 @@ function shownValue(name: SettingName, settings: Settings): string | boolean | u
   if (!setting) return undefined
 
   const {value} = setting
-  if (name === 'password' || name === 'token') return MASK
-  if (MAY_BE_SECRET.has(name)) return shownLocation(value, name === 'jwt' || name === 'seed')
-  return name.endsWith('-proxy') ? shownUrl(value) : value
+  if (hasFact(name, 'masked')) return MASK
+  // A location may be the secret itself by mistake.
+  const isLocation = hasFact(name, 'location') || name === 'nsc'
+  if (isLocation) return shownLocation(value, hasFact(name, 'inline'))
+  return hasFact(name, 'proxy') ? shownUrl(value) : value
 }
 
 /** The credentials for a server: sent ones, and those not sent. */

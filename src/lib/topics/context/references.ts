@@ -64,7 +64,7 @@ export function withAbsolutePaths(settings: Partial<Context>): Partial<Context> 
   const resolved = {...settings}
   // First the file:// URLs, which user, password and token can be too. Like plain paths, they are
   // kept if they begin with `~` or `$`.
-  for (const key of listSettings('location', 'text secret').map((name) => SETTINGS[name].key)) {
+  for (const key of listSettings('location', 'text').map((name) => SETTINGS[name].key)) {
     const value = settings[key] ?? ''
     const path = /^file:\/\/[^~$]/.test(value) ? filePath(value) : undefined
     if (path && !isAbsolute(path)) {

@@ -1,9 +1,6 @@
 import {MASK, mayBeSecret} from '#core/base/secrets.ts'
 import {truncate} from '#core/base/text.ts'
 import {homeFolder} from '#core/os/platform.ts'
-import {listSettings} from '../settings/table.ts'
-
-export const LOCATIONS = listSettings('location')
 
 /** A file that only this process has, such as `<(pass show nats)`. */
 export const DESCRIPTOR = /^\/(dev\/stdin|(dev|proc\/self)\/fd\/\d+)$/

@@ -9,15 +9,8 @@ import {MASK} from '#core/base/secrets.ts'
 import {truncate} from '#core/base/text.ts'
 import {identifyReadOnceFile, readWhole} from '#core/os/files.ts'
 import {describeSource, type Setting, type Settings} from '../settings/settings.ts'
-import {listSettings, type SettingName} from '../settings/table.ts'
-import {
-  DESCRIPTOR,
-  describeReadError,
-  filePath,
-  LOCATIONS,
-  NOT_A_FILE,
-  shownLocation,
-} from './location.ts'
+import {hasFact, listSettings, type SettingName} from '../settings/table.ts'
+import {DESCRIPTOR, describeReadError, filePath, NOT_A_FILE, shownLocation} from './location.ts'
 
 /**
  * 1Password runs once for a setting, because it may be slow or ask the user. The key is the setting
@@ -64,10 +57,8 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
       const pathOrReader = await credsOfNsc(where, setting)
       return typeof pathOrReader === 'string' ? openFile(pathOrReader, where) : pathOrReader
     }
-    default: {
-      const mayBeSecretItself = name === 'jwt' || name === 'seed'
-      return openFile(value, where, mayBeSecretItself)
-    }
+    default:
+      return openFile(value, where, hasFact(name, 'inline'))
   }
 }
 
@@ -83,7 +74,7 @@ function openFile(location: string, where: string, mayBeSecretItself = false): (
   }
 }
 
-export const TEXT_SECRETS = listSettings('text secret')
+const TEXT_SECRETS = listSettings('text')
 export const isReference = (text: string): boolean =>
   /^((env|file|op):\/\/|data:[^,]*,)/.test(text) || DESCRIPTOR.test(text)
 
@@ -145,7 +136,7 @@ export const needsProgram = (setting?: Setting): boolean => /^(nsc|op):/.test(se
 
 /** The names of the settings whose secret is in 1Password. */
 export const listPasswordManagerSettings = (settings: Settings) =>
-  [...TEXT_SECRETS, ...LOCATIONS].filter((name) => settings[name]?.value.startsWith('op://'))
+  listSettings('text', 'location').filter((name) => settings[name]?.value.startsWith('op://'))
 
 export const hasAskedPasswordManager = (setting: Setting): boolean =>
   passwordManagerOutputs.has(setting)
