@@ -5,8 +5,8 @@ import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
 import {newKeyArg, ttlFlag, valueArg} from '#topics/kv/arguments.ts'
 import {isLiteral, readValue} from '#topics/kv/input.ts'
-import {createExpiringValue} from '#topics/kv/ttl.ts'
-import {createValue, encodeValue} from '#topics/kv/write.ts'
+import {createWithTtl} from '#topics/kv/ttl.ts'
+import {encodeValue} from '#topics/kv/write.ts'
 
 export default class KvCreate extends NatsCommand {
   readonly impact = 'writes'
@@ -30,9 +30,8 @@ export default class KvCreate extends NatsCommand {
 
     const given = await readValue(bucket, args, this.reporter, {onlyCreates: true})
     const {value, headers} = encodeValue(bucket, key, given, encoder)
-    const revision = flags.ttl
-      ? await createExpiringValue(bucket, key, value, {ttl: flags.ttl, headers}, this.reporter)
-      : (await createValue(bucket, key, value, {headers})).revision
+    const options = {ttl: flags.ttl, headers}
+    const revision = await createWithTtl(bucket, key, value, options, this.reporter)
 
     if (isLiteral(args.value)) this.log(given.toString())
     return {bucket: bucket.name, key, revision}

@@ -5,8 +5,8 @@ import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
 import {possibleKeyArg, RENEWAL_NOTE, ttlFlag, valueArg} from '#topics/kv/arguments.ts'
 import {checkWritableKey, isLiteral, readValue} from '#topics/kv/input.ts'
-import {putExpiringValue} from '#topics/kv/ttl.ts'
-import {encodeValue, putValue} from '#topics/kv/write.ts'
+import {putWithTtl} from '#topics/kv/ttl.ts'
+import {encodeValue} from '#topics/kv/write.ts'
 
 export default class KvPut extends NatsCommand {
   readonly impact = 'writes'
@@ -25,10 +25,8 @@ export default class KvPut extends NatsCommand {
 
     const given = await readValue(bucket, args, this.reporter)
     const {value, headers} = encodeValue(bucket, key, given, encoder)
-    const options = {headers}
-    const revision = flags.ttl
-      ? await putExpiringValue(bucket, key, value, {...options, ttl: flags.ttl}, this.reporter)
-      : await putValue(bucket, key, value, options)
+    const options = {ttl: flags.ttl, headers}
+    const revision = await putWithTtl(bucket, key, value, options, this.reporter)
 
     if (isLiteral(args.value)) this.log(given.toString())
     return {bucket: bucket.name, key, revision}

@@ -22,8 +22,6 @@ import {createValue, putValue, type WriteOptions} from './write.ts'
 
 /** Maximum number of attempts if others change the key during each one. */
 const MAX_ATTEMPTS = 20
-type ExpiringOptions = WriteOptions & {ttl: Integer}
-
 const roundUpToSeconds = (ttl: Integer) => Math.ceil(Number(ttl) / NS_PER_SECOND) * NS_PER_SECOND
 const getMaxAge = ({info}: Bucket) => Number(info?.config.max_age ?? 0) || Infinity
 
@@ -58,18 +56,20 @@ function outlasts(bucket: Bucket, {created, headers}: Entry, lifetime: number): 
 }
 
 /**
- * Creates a key that expires.
+ * Creates a key, which expires if there is a TTL.
  *
  * @throws as createValue
  */
-export async function createExpiringValue(
+export async function createWithTtl(
   bucket: Bucket,
   key: string,
   value: Uint8Array,
-  options: ExpiringOptions,
+  options: WriteOptions,
   reporter: Reporter,
 ): Promise<Integer> {
   const {ttl} = options
+  if (!ttl) return (await createValue(bucket, key, value, options)).revision
+
   const lifetime = await findNewLifetime(bucket, ttl)
   const {revision, marker} = await createValue(bucket, key, value, options)
   warnOfExpiry(bucket, key, {ttl, lifetime, olderMarkers: marker ? [marker] : []}, reporter)
@@ -77,18 +77,21 @@ export async function createExpiringValue(
 }
 
 /**
- * Sets a value that expires. The server then removes only this revision, so the key must not have
- * an older value that lasts longer.
+ * Sets a value. With a TTL, the server removes only this revision, so the key must not have an
+ * older value that lasts longer.
  *
  * @throws CliError if it has one; as putValue
  */
-export async function putExpiringValue(
+export async function putWithTtl(
   bucketAtStart: Bucket,
   key: string,
   value: Uint8Array,
-  options: ExpiringOptions,
+  options: WriteOptions,
   reporter: Reporter,
 ): Promise<Integer> {
+  const {ttl} = options
+  if (!ttl) return putValue(bucketAtStart, key, value, options)
+
   const {api, name, info} = bucketAtStart
   if (info?.config.mirror) {
     throw new CliError(
@@ -99,7 +102,6 @@ export async function putExpiringValue(
     )
   }
 
-  const {ttl} = options
   const lifetime = await findNewLifetime(bucketAtStart, ttl)
   const keepsNoHistory = info?.config.max_msgs_per_subject === 1
   const refusesTtl = info !== undefined && !info.config.allow_msg_ttl

@@ -1,19 +1,11 @@
 import {createAccount, createOperator, createUser, type KeyPair} from '@nats-io/nkeys'
+import {UNLIMITED as UNLIMITED_ACCOUNT} from '#topics/auth/account/limits.ts'
 import {UNLIMITED_USER} from '#topics/auth/callout/response.ts'
 import {credentials} from '#topics/auth/files.ts'
 import {signJwt} from '#topics/auth/jwt/jwt.ts'
 import {getSeed} from '#topics/auth/jwt/nkeys.ts'
 
-const UNLIMITED = {
-  subs: -1,
-  data: -1,
-  payload: -1,
-  imports: -1,
-  exports: -1,
-  wildcards: true,
-  conn: -1,
-  leaf: -1,
-}
+const {disallow_bearer: _, ...UNLIMITED} = UNLIMITED_ACCOUNT
 const WITH_JETSTREAM = {...UNLIMITED, mem_storage: -1, disk_storage: -1, streams: -1, consumer: -1}
 
 /**

@@ -13,3 +13,15 @@ export const INDIRECT_FLAGS: {[path: string]: string[]} = {
   priority_policy: GROUP_FLAGS,
   priority_groups: GROUP_FLAGS,
 }
+
+/** The flags of `add` and `edit` that set no field. */
+export const FILE_AND_PROMPT_FLAGS = [
+  'config',
+  'interactive',
+  'defaults',
+  'update',
+  'output',
+  'validate',
+  'force',
+  'dry-run',
+]
