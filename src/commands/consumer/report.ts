@@ -62,12 +62,8 @@ export default class ConsumerReport extends NatsCommand {
     const round = () => createReport(api, stream, flags)
     if (flags.watch !== undefined) {
       const {watchReport} = await import('#core/output/live/watch.ts')
-      await watchReport(round, {
-        interval: flags.watch,
-        interrupt: this.interrupt,
-        json: this.jsonOutput,
-        reporter: this.reporter,
-      })
+      const {interrupt, reporter, jsonOutput: json} = this
+      await watchReport(round, {interval: flags.watch, interrupt, json, reporter})
       return undefined
     }
 

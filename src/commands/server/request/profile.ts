@@ -1,9 +1,8 @@
 import {join} from 'node:path'
-import {CliError} from '#core/base/errors.ts'
 import {NS_PER_SECOND} from '#core/base/units.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, countFlag, examples} from '#core/flags/flags.ts'
-import {makeFolder, writeWhole} from '#core/os/files.ts'
+import {makeFolder, withFileName, writeWhole} from '#core/os/files.ts'
 import {fileTime} from '#core/output/human.ts'
 import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
@@ -79,12 +78,10 @@ function writeProfile(
     `${profile}-${fileTime(new Date())}-${server.name.replace(/[^\w.-]/g, '_')}`,
   )
 
-  try {
+  withFileName(file, () => {
     makeFolder(folder)
     writeWhole(file, Buffer.from(encoded, 'base64'), {flags: 'wx'})
-  } catch (cause) {
-    throw new CliError(`cannot write ${file}: ${(cause as Error).message}`, {cause})
-  }
+  })
 
   return {server: server.name, profile, file}
 }

@@ -6,9 +6,7 @@ import {contextFolder, type SavedContext} from './context-store/store.ts'
 import type {Origin, Parent, Passed, Variables} from './inheritance.ts'
 import {PARENT_VARIABLE} from './parent.ts'
 import type {Settings} from './settings/settings.ts'
-import {contextSettings, listSettings, type SettingName} from './settings/table.ts'
-
-const ROUTE: SettingName[] = listSettings('route')
+import {contextSettings, hasFact, type SettingName} from './settings/table.ts'
 
 type Description = {
   settings: Settings
@@ -55,7 +53,7 @@ const toNameOrPath = ({name, path}: SavedContext): string =>
 
 function describeRoute(settings: Settings): Parent['route'] {
   return contextSettings.flatMap(({name: setting, key}) => {
-    const {value} = (ROUTE.includes(setting) && settings[setting]) || {}
+    const {value} = (hasFact(setting, 'route') && settings[setting]) || {}
     if (!value || typeof value === 'number') return []
     const text = Array.isArray(value) ? value.map(requestUrl).join(',') : value
     return {setting, key, value: text, from: 'flag'}

@@ -301,3 +301,12 @@ export function makeFolder(path: string, mode?: number): string | undefined {
 
   return topmost ?? path
 }
+
+/** Runs a write whose error would not name the file, such as one to a descriptor. */
+export function withFileName(path: string, write: () => void): void {
+  try {
+    write()
+  } catch (cause) {
+    throw new CliError(`cannot write ${quote(path)}: ${(cause as Error).message}`, {cause})
+  }
+}

@@ -4,10 +4,9 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
-import {readNamedText} from '#core/os/files.ts'
+import {readNamedText, withFileName} from '#core/os/files.ts'
 import {partialPath, removeAbandoned} from '#core/os/partial-file.ts'
 import {renameFile} from '#core/os/platform.ts'
-import {withFileName} from '../write-error.ts'
 
 export const SECRET_BYTES = 32
 /** Just below the longest string of Node. */
