@@ -187,7 +187,7 @@ describe('browse', () => {
     viewer.press(':')
     await viewer.sees(/:\d+> $/m)
     viewer.press('kv get CONFIG theme --raw\r')
-    await viewer.sees(/\{"colour":"light"\}/)
+    await viewer.sees(/\{"colour":"light"\}.*Press any key/s)
     viewer.press(' ')
     await viewer.sees(/Streams {2}51/)
     viewer.press('2')

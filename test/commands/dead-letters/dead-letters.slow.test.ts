@@ -262,13 +262,13 @@ test('browse lists dead letters, and publishes one again', async () => {
   )
   await viewer.sees(/DEAD_LETTERS .*! has 1 dead letter/)
   viewer.press('/', 'dead', 'return', 'return')
-  await viewer.sees(/\[Dead Letters\][\s\S]*❯ \d+ .*shown\.x/)
+  await viewer.sees(/\[Dead Letters\][\s\S]*❯ +\d+ .*shown\.x/)
   viewer.press('y')
   await viewer.sees(
     /dead-letters replay \d+ --store=DEAD_LETTERS\n.*\n.*twice\n.*Publish 1 message again/,
   )
   viewer.press('y', 'return')
-  await viewer.sees(/Published 1 message again/)
+  await viewer.sees(/Published 1 message again.*Press any key/s)
   viewer.press(' ')
   await viewer.sees(/There are no dead letters/)
   viewer.press('q')

@@ -9,10 +9,10 @@ import {atEnd} from '../lifetime.ts'
  */
 export async function startProxy(
   server: {port: number},
-  relay: (client: Socket, upstream: Socket) => void,
+  relay: (client: Socket, upstream: Socket) => unknown,
 ): Promise<{url: string}> {
   const sockets = new Set<Socket>()
-  const proxy = createServer((client) => {
+  const proxy = createServer(async (client) => {
     const upstream = connect(server.port, '127.0.0.1')
     for (const socket of [client, upstream]) {
       sockets.add(socket)
@@ -24,7 +24,12 @@ export async function startProxy(
           sockets.delete(socket)
         })
     }
-    relay(client, upstream)
+    try {
+      await relay(client, upstream)
+    } catch (error) {
+      // A relay that iterates over a socket fails when one side resets its connection.
+      if (!client.destroyed) throw error
+    }
   })
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
   atEnd(() => {
