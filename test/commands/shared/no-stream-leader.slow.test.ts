@@ -54,10 +54,10 @@ test('a stream without a leader stops only what needs that leader', async () => 
   expect([unchanged.code, await readAge()]).toEqual([0, 1])
 
   for (const [i, orders] of ['max_msgs: 1', 'consumers: [{name: C}]', 'replicas: 1'].entries()) {
-    const {code, stdout} = await apply(orders, `${i + 2}h`)
+    const {code, stderr} = await apply(orders, `${i + 2}h`)
     expect([code, await readAge()]).toEqual([9, i + 2])
-    expect(stdout).toContain('it has no leader')
-    expect(stdout.includes('nats stream edit ORDERS --replicas 1')).toBe(orders === 'replicas: 1')
+    expect(stderr).toContain('it has no leader')
+    expect(stderr.includes('nats stream edit ORDERS --replicas 1')).toBe(orders === 'replicas: 1')
   }
   const stdin = 'streams: [{name: LOST}, {name: HEALTHY, max_age: 9h}]'
   await nats.fails(`apply -f - --yes ${QUICK}`, 9, 'LOST: it does not answer', {stdin})
