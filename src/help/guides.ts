@@ -117,8 +117,13 @@ export const guideGroups: {[title: string]: Guides} = {
     },
     accounts: {
       page: 'guides/auth.md',
-      summary: 'Manage accounts, users and auth callout',
+      summary: 'Manage accounts, users and roles',
       about: ['auth', 'jwt'],
+    },
+    'auth-callout': {
+      page: 'guides/callout.md',
+      summary: 'Let a service decide about logins',
+      about: ['auth:callout'],
     },
     permissions: {
       page: 'guides/permissions.md',
@@ -141,7 +146,10 @@ export const guideGroups: {[title: string]: Guides} = {
       page: 'reference/jetstream.md',
       summary: 'Exceptions for streams, consumers and buckets',
     },
-    findings: {page: 'reference/findings.md', summary: 'When lint and doctor report a problem'},
+    findings: {
+      page: 'reference/findings.md',
+      summary: 'When lint, doctor and checks report a problem',
+    },
     'apply-rules': {
       page: 'reference/apply-rules.md',
       summary: 'Values, variables and formats of apply',
@@ -150,13 +158,17 @@ export const guideGroups: {[title: string]: Guides} = {
       page: 'reference/connections.md',
       summary: 'Certificates, reconnects, hosted accounts and domains',
     },
+    'auth-rules': {
+      page: 'reference/auth-rules.md',
+      summary: 'Rules for pushes and keys, and moving from nsc',
+    },
     deletions: {
       page: 'reference/deletions.md',
       summary: 'All changes that delete messages, and their prompts',
     },
     restores: {
       page: 'reference/restores.md',
-      summary: 'Rules for restores on clusters and with sources',
+      summary: 'Rules for backup folders, and for restores',
     },
     expressions: {
       page: 'reference/expressions.md',

@@ -7,10 +7,18 @@ import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 import type {ServerVersion} from '#support/servers/versions.ts'
 
-const page = readFileSync(join(ROOT, 'docs', 'guides', 'cookbook.md'), 'utf8')
-const [ADD, FINISH, REMOVE, COPY_KEYS] = readCodeBlocks(
-  page.slice(page.indexOf('## Add a source')),
-).map((lines) => lines.join('\n').replaceAll(' --context prod', ''))
+function readBlocks(path: string, heading: string): string[] {
+  const page = readFileSync(join(ROOT, 'docs', path), 'utf8')
+  return readCodeBlocks(page.slice(page.indexOf(heading))).map((lines) =>
+    lines.join('\n').replaceAll(' --context prod', ''),
+  )
+}
+
+const [PLAIN] = readBlocks('guides/cookbook.md', '## Add a source')
+const [ADD, FINISH, REMOVE, COPY_KEYS] = readBlocks(
+  'reference/server-faults.md',
+  '## Give a source',
+)
 
 /** An edit then sends its sources as they are, so that the server skips messages. */
 const AS_GIVEN = {env: {NATS_COMPAT: 'go'}}
@@ -63,13 +71,7 @@ async function prepare(version: ServerVersion, {stream, add, merge, prefix}: typ
 describe.each(['2.10', 'newest'] as const)('server %s', (version) => {
   test.each([
     ['stream', STREAMS, ADD, FINISH, 'us.>'],
-    [
-      'stream without the recipe',
-      STREAMS,
-      'nats stream edit ALL --source EU --source US -f',
-      '',
-      'us.>',
-    ],
+    ['stream without a start', STREAMS, PLAIN, '', 'us.>'],
     ['bucket', BUCKETS, 'nats kv edit ALL --source US', '', '$KV.ALL.US.>'],
   ])('a %s gets each message once, also after restarts', async (_, kind, add, finish, copies) => {
     const all = await prepare(version, kind)

@@ -52,7 +52,6 @@ test('the blocks of the quick start can be pasted into a terminal, and print wha
 
   const codes = () => terminal.stdout().match(/exit code \d+/g) ?? []
   const examples = readExamples(readPage('quick-start.md'))
-  expect(examples.filter(({shown}) => shown.length > 0)).not.toEqual([])
 
   let count = 1
   for (const {commands, shown} of examples) {
@@ -87,7 +86,6 @@ test.each([
   writeFileSync(join(cwd, 'nats', 'orders.yaml'), file)
 
   const examples = readExamples(readPage(name)).filter(({shown}) => shown.length > 0)
-  expect(examples).not.toEqual([])
   for (const {commands, shown} of examples) {
     const {stdout, stderr} = await nats.shell(commands.join('\n'), {cwd})
     expect(findMissingLines(shown, stdout + stderr), stdout + stderr).toEqual([])

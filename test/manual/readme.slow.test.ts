@@ -67,7 +67,9 @@ test('the session in the README shows the real output', async () => {
   )
   expect(await nats.shell(PREPARATION, {cwd, env})).toMatchObject({code: 0})
 
-  const [, session = ''] = /```console\n(.*?)\n```/s.exec(README)!
+  // The third session needs a slow worker; work-queues.slow.test.ts has one.
+  const [first, second] = README.matchAll(/```console\n(.*?)\n```/gs)
+  const session = `${first![1]}\n${second![1]}`
   const lines = session.replace(/\d{4}-\d\d-\d\d [\d:]{8}/g, '<time>').split('\n')
   const steps = readSteps(lines.map((line) => `    ${line}`)).filter(
     (part) => typeof part !== 'string',

@@ -163,11 +163,11 @@ test('in operator mode, a sentinel logs in with a password, in a role', async ()
   expect((await json('auth account info AUTH')).callout).toBeUndefined()
 })
 
-test('the commands in docs/guides/auth.md work when they are pasted at once', async () => {
+test('the commands in docs/guides/callout.md work when they are pasted at once', async () => {
   const {options} = place()
   const [port] = await freePorts(1)
-  const guide = readFileSync(join(ROOT, 'docs', 'guides', 'auth.md'), 'utf8')
-  const [lines] = readCodeBlocks(guide.slice(guide.indexOf('## Auth callout')))
+  const guide = readFileSync(join(ROOT, 'docs', 'guides', 'callout.md'), 'utf8')
+  const [lines] = readCodeBlocks(guide)
   const pasted = lines!.join('\n').replaceAll('4333', String(port))
   const env = {NATS_SERVER_BIN: installedServer('newest')}
 

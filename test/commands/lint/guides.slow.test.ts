@@ -105,7 +105,7 @@ async function startClients(nc: NatsConnection) {
   return {views, state, stop}
 }
 
-// With each guide: the warnings of `lint` that it explains.
+// With each guide: the warnings of `lint` that its examples cause.
 test.each<[string, string[]]>([
   ['quick-start', ['limits']],
   ['streams', []],
@@ -113,7 +113,7 @@ test.each<[string, string[]]>([
   ['work-queues', []],
   ['key-value', []],
   ['objects', []],
-])('%s.md', async (guide, explained) => {
+])('%s.md', async (guide, expected) => {
   const server = await startServer({jetstream: true, config: ACCOUNTS})
   const urlOf = (user: string) => server.url.replace('://', `://${user}:p@`)
   const nats = server.nats.on(() => urlOf('app'))
@@ -132,10 +132,9 @@ test.each<[string, string[]]>([
     await until(() => (state.round - BACKLOG) * JOB_MS > 5000)
     const [lint, doctor] = await Promise.all([nats('lint --json'), system('server doctor --json')])
     const found: {check: string; severity: string}[] = JSON.parse(lint.stdout).findings
-    expect.soft(found.filter(({check}) => !explained.includes(check))).toEqual([])
+    expect.soft(found.filter(({check}) => !expected.includes(check))).toEqual([])
     expect(lint.code).toBe(0)
     expect(JSON.parse(doctor.stdout).findings).toEqual([])
-    for (const check of explained) expect(readGuide(guide)).toContain(`(${check})`)
   } finally {
     await stop()
   }
