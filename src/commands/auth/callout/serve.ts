@@ -25,7 +25,7 @@ export default class AuthCalloutServe extends CalloutCommand {
   static override description =
     `Connect as a user that bypasses the callout. A server with auth_callout in its configuration needs --issuer; in operator mode, the keys come from the store.
 
---command runs a program for each login, without a shell. It gets the request as JSON on stdin, with the password or token in connect_opts. Exit code 0 admits the client if stdout is empty, true, or a JSON object, which may choose "account", "name", "permissions" and "expiry". Any other output refuses it. So does another exit code, with the first line of stderr as the reason. See \`nats help accounts\`.`
+--command runs a program for each login, without a shell. It gets the request as JSON on stdin, with the password or token in connect_opts. Exit code 0 admits the client if stdout is empty, true, or a JSON object, which may choose "account", "name", "permissions" and "expiry". Any other output refuses it. So does another exit code, with the first line of stderr as the reason. See \`nats help auth-callout\`.`
   static override examples = examples(
     '--account SHOP --allow-all --context ACME',
     '--account APP --issuer issuer.nk --command ./dispatch.sh --context ACME',
