@@ -182,10 +182,10 @@ const connectionHelp = (globalFlags: Record<string, Flag>): Parts => [
     'A flag wins over an environment variable. A variable wins over the selected context, and must agree with one that --context or NATS_CONTEXT names. `nats context explain` shows the values in use.',
   ),
   paragraph(
-    'The location of a secret is a path, file://PATH, env://NAME, op://VAULT/ITEM/FIELD (1Password) or a data: URL. For --user, --password and --token, a path needs file://. Files are read again at each reconnect: see `nats help connecting`.',
+    'The location of a secret is a path, file://PATH, env://NAME, op://VAULT/ITEM/FIELD (1Password) or a data: URL. For --user, --password and --token, a path needs file://. Files are read again at each reconnect: see `nats help connections`.',
   ),
   paragraph(
-    'NATS_COMPAT=go gives scripts the exit codes of the Go client, and accepts what it accepts: see `nats help migrating`.',
+    'NATS_COMPAT=go gives scripts the exit codes of the Go client, and accepts most of what that client accepts: see `nats help migrating`.',
   ),
 ]
 
