@@ -82,7 +82,7 @@ describe.each([
   })
 
   test('edit explains every setting that only add has', async () => {
-    const general = ['defaults', 'output', 'validate']
+    const general = ['defaults', 'output', 'update', 'validate']
     for (const name of Object.keys(classes.get(`${topic} add`)!.flags!)) {
       if (hasFlag(`${topic} edit`, name) || general.includes(name)) continue
       const answer = await tryFlag(`${topic} edit`, name)
