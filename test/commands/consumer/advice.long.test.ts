@@ -11,9 +11,14 @@ import {startServer} from '#support/servers/server.ts'
 import type {ServerVersion} from '#support/servers/versions.ts'
 
 const SECOND = 1e9
-type Workers = {ms: number; count?: number; batch?: number}
+/** A worker answers after `ms`, but not before `released`. */
+type Workers = {ms: number; count?: number; batch?: number; released?: Promise<void>}
 
-async function start(version: ServerVersion, config: object, {ms, count = 1, batch = 1}: Workers) {
+async function start(
+  version: ServerVersion,
+  config: object,
+  {ms, count = 1, batch = 1, released}: Workers,
+) {
   const {nats, url, httpUrl} = await startServer({jetstream: true, version})
   const client = await connectTo(url)
   await client.createStream('S')
@@ -27,6 +32,7 @@ async function start(version: ServerVersion, config: object, {ms, count = 1, bat
     const own = await connectTo(url)
     const handle = async (message: Msg) => {
       await sleep(ms)
+      await released
       message.respond()
     }
     const work = async () => {
@@ -204,14 +210,17 @@ test('a watch that is shorter than the ack wait finds answers from a buffer that
 })
 
 test('the longer wait of lint helps a slow worker', async () => {
+  // After the first answer, lint has nothing to find.
+  const {promise: released, resolve: release} = Promise.withResolvers<void>()
   const {nats, client, workAgain, lint} = await start(
     'newest',
     {max_deliver: 100},
-    {ms: 6000, count: 2},
+    {ms: 6000, count: 2, released},
   )
   await client.storeNumbers('s.x', 1)
   const edit = 'nats consumer edit S C --wait 30s'
   await expect.poll(lint).toMatchObject({edits: [edit]})
+  release()
   await follow(nats, edit)
   expect(await workAgain(1)).toBe(0)
 })
