@@ -112,13 +112,13 @@ test('a nearly certain loss is refused, and changes nothing', async () => {
   const settings = 'subjects: [fresh.>], retention: interest, num_replicas: 2'
   const file = `streams: [{name: FRESH, ${settings}, placement: {tags: [second]}}]`
   writeFileSync(join(cwd, 'fresh.yaml'), file)
-  for (const [line, code] of [
-    ['apply fresh.yaml --yes --allow-delete FRESH', 9],
-    ['apply fresh.yaml --dry-run', 9],
-    ['diff fresh.yaml', 10],
+  for (const [line, code, output] of [
+    ['apply fresh.yaml --yes --allow-delete FRESH', 9, 'stderr'],
+    ['apply fresh.yaml --dry-run', 9, 'stdout'],
+    ['diff fresh.yaml', 10, 'stdout'],
   ] as const) {
     const result = await nats(line, {cwd})
-    expect(result.stdout.replace(/\s+/g, ' ')).toContain(SAFE_WAY)
+    expect(result[output].replace(/\s+/g, ' ')).toContain(SAFE_WAY)
     expect(result.code).toBe(code)
   }
 

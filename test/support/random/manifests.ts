@@ -132,7 +132,8 @@ class Generator {
       ...(origin && {[origin]: origin === 'mirror' ? 'PLAIN' : ['PLAIN']}),
       description: some(() => pick('settings', '', null)),
       history: some(() => pick(1, 5, 64, null)),
-      ttl: some(() => pick('1h', '30s', '5m', -1, null, '')),
+      // A mirror with a shorter TTL than its origin is refused.
+      ttl: some(() => pick(...(origin === 'mirror' ? [] : ['1h', '30s', '5m']), -1, null, '')),
       max_bytes: some(() => pick(-1, '10MiB', 0)),
       max_value_size: some(() => pick(-1, '10k', 0)),
       storage: some(() => pick('memory', 'file')),
