@@ -97,7 +97,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
     const before = await listAll()
     // The controller accepts the same rate only without its percent sign.
     for (const {config} of format === 'kubernetes' ? before : []) {
-      if ('sample_freq' in config) config.sample_freq = config.sample_freq?.replace('%', '')
+      if ('sample_freq' in config) config.sample_freq = String(config.sample_freq).replace('%', '')
     }
     for (const {config, fields} of before) {
       if (fields === STREAM_FIELDS) await api.request(`STREAM.DELETE.${config.name}`)
