@@ -97,3 +97,41 @@ test.each([
   })
   expect(await nats.json(`${line} ${FLAG} --force --server ${proxy.url}`)).toMatchObject(result)
 })
+
+describe.each([
+  ['kv del SOON key', 'HPUB $KV.SOON.'],
+  ["kv del SOON --pattern '>'", 'CONSUMER.CREATE'],
+  ["kv del SOON --pattern '>'", 'HPUB $KV.SOON.'],
+  ['object del SOON name', 'HPUB $O.SOON.M.'],
+  ['object del SOON name', 'STREAM.PURGE'],
+])('%s, with another job before its %s', (line, request) => {
+  const [topic] = line.split(' ')
+  const stream = topic === 'kv' ? 'KV_SOON' : 'OBJ_SOON'
+
+  async function runBeside(otherJob: string, flags: string) {
+    await nats.each([`${topic} del SOON ${FLAG} --force`, `${topic} add SOON`])
+    await nats(topic === 'kv' ? 'kv put SOON key' : 'object put SOON --name name', {stdin: 'x'})
+    const proxy = await startProxy(server, async (socket, upstream) => {
+      upstream.pipe(socket)
+      let isFirst = true
+      for await (const data of socket.iterator({destroyOnReturn: false})) {
+        if (isFirst && data.includes(request)) {
+          isFirst = false
+          await nats(otherJob)
+        }
+        upstream.write(data)
+      }
+    })
+    return nats(`${line} ${flags} --server ${proxy.url}`)
+  }
+
+  test('succeeds if that deletes the bucket', async () => {
+    const {code, stdout} = await runBeside(`${topic} del SOON --force`, `${FLAG} --force --json`)
+    expect([code, JSON.parse(stdout)]).toMatchObject([0, {deleted: false}])
+  })
+
+  test('fails if that only makes it refuse changes', async () => {
+    const {code} = await runBeside(`stream seal ${stream} --force`, `${FLAG} --force`)
+    expect(code).toBe(1)
+  })
+})

@@ -1,9 +1,16 @@
+import {describeError, Exit, ExitCode} from '#core/base/errors.ts'
 import type {Changes} from '#core/changes.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type LossFlags, reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
-import {isFromLeader} from '#core/jetstream/api/streams.ts'
-import {type BucketKind, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
+import {type IgnoreFlags, MissingOnServerError} from '#core/jetstream/api/missing.ts'
+import {isFromLeader, streamSettings} from '#core/jetstream/api/streams.ts'
+import {
+  type BucketKind,
+  readBucket,
+  toStreamName,
+  withBucketNotFound,
+} from '#core/jetstream/bucket/kind.ts'
 import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {
   describeStreamContent,
@@ -57,4 +64,40 @@ export async function deleteBucket(
 
   changes.logDeletionToStderr(`Deleted bucket ${bucket}${describeStreamContent(removed)}`)
   return {...result, messages: removed?.state.messages}
+}
+
+/** How reads and writes fail if their bucket is deleted meanwhile. */
+const CODES_AFTER_DELETION: number[] = [
+  ExitCode.Failed,
+  ExitCode.NotFound,
+  ExitCode.Timeout,
+  ExitCode.NoResponders,
+  ExitCode.Partial,
+]
+
+/**
+ * With --ignore-not-found, asks the server after a failure whether the bucket still exists.
+ *
+ * @throws MissingOnServerError if another job has deleted it; otherwise the error of the deletion
+ */
+export async function withCheckOfBucket<Result>(
+  deletion: Promise<Result>,
+  kind: BucketKind,
+  bucket: string,
+  flags: IgnoreFlags,
+  openApi: () => Promise<JetStreamApi>,
+): Promise<Result> {
+  if (!flags['ignore-not-found']) return deletion
+  try {
+    return await deletion
+  } catch (error) {
+    // A dry run ends with `Exit`.
+    if (error instanceof Exit || error instanceof MissingOnServerError) throw error
+    if (!CODES_AFTER_DELETION.includes(describeError(error).exitCode)) throw error
+
+    const answer = await openApi()
+      .then((api) => readBucket(api.asOptional, kind, bucket, streamSettings))
+      .catch((reason) => reason)
+    throw answer instanceof MissingOnServerError ? answer : error
+  }
 }
