@@ -72,6 +72,13 @@ describe('before 2.15', () => {
     await nats.fails(`${ADD} --source EU --source US`, 8, hint)
   })
 
+  test('the hint has a start for each missing origin', async () => {
+    const {nats, read} = await start('2.10')
+    const {stderr} = await nats(`${ADD} --source EU --source US`)
+    await nats.each([`${ADD} ${/--source '.*'/.exec(stderr)![0]}`])
+    expect((await read()).config.sources).toMatchObject([{opt_start_seq: 1}, {opt_start_seq: 1}])
+  })
+
   test('a second writer can be added at once if the origin exists', async () => {
     const {nats, read} = await start('2.10')
     await nats('stream add US --subjects US --defaults')
