@@ -70,6 +70,16 @@ describe.each([undefined, '2.9'] as const)('on server %s', async (version) => {
     expect((await nats.json(info)).config).toEqual(before)
   })
 
+  test.each(["stream add AGAIN --subjects 'again.>' --republish-source 'again.>'", 'kv add AGAIN'])(
+    '%s advises --update for another destination only if that works',
+    async (start) => {
+      await nats.each([`${start} --republish-destination 'one.>'`])
+      const line = `${start} --republish-destination 'two.>'`
+      await nats.fails(line, 8, version ? 'cannot be changed' : 'add --update')
+      expect(await nats(`${line} --update`)).toMatchObject({code: version ? 1 : 0})
+    },
+  )
+
   test('a repeated --deliver 1h is no change', async () => {
     const line = 'consumer add ORDERS HOUR --pull --deliver 1h --update'
     await nats(line)
@@ -130,6 +140,23 @@ test('a start that its source still needs is no change', async () => {
   await expect.poll(() => count('EARLY')).toBe(1)
   expect((await nats(line)).code).toBe(0)
   expect((await nats.json('stream info EARLY')).config.sources).toEqual([{name: 'LATE'}])
+})
+
+test.each(['stream', 'kv'])('--source of %s add gives the whole list', async (topic) => {
+  const toSubjects = (name: string) => (topic === 'kv' ? '' : `--subjects ${name}`)
+  await nats.each(['A', 'B', 'C'].map((name) => `${topic} add ${name} ${toSubjects(name)}`.trim()))
+  const update = async (flags: string) => {
+    const {stdout} = await nats(`${topic} add LIST ${flags} --update --json`)
+    return JSON.parse(stdout).config.sources.map(({name}: {name: string}) => name.at(-1))
+  }
+  await update('--source A --source B')
+  expect(await update('--description new')).toEqual(['A', 'B'])
+
+  const flags = '--description new --source C --source B'
+  await nats.fails(`${topic} add LIST ${flags}`, 8, 'add --update')
+  expect(await update(flags)).toEqual(['C', 'B'])
+  expect(await nats(`${topic} add LIST ${flags} --update --dry-run`)).toMatchObject({code: 0})
+  expect(await nats(`${topic} add LIST ${flags}`)).toMatchObject({code: 0})
 })
 
 test('a partial file changes its fields, and a whole one resets the rest', async () => {
