@@ -3,6 +3,8 @@ import {expect, test} from 'vitest'
 import {startOperator} from '#support/fixtures/auth-operator.ts'
 import {nats} from '#support/run/cli.ts'
 
+const JSZ_REQUEST = />>> \S+\.JSZ$/m
+
 /** The account APP has the memory stream CACHE, and the file streams LARGE and ENDLESS. */
 async function startWithStreams() {
   const operator = await startOperator({jetstream: true})
@@ -36,10 +38,12 @@ test.each([
 test('limits that all streams meet need no yes, and others no look at the streams', async () => {
   const {options, run, push} = await startWithStreams()
   await run('auth account edit APP --js-disk-stream 9m')
+  const lowered = await nats(push('APP --dry-run --trace'), options)
+  expect(lowered.stderr).toMatch(JSZ_REQUEST)
   expect(await nats(push('APP'), options)).toMatchObject({code: 0, stderr: ''})
   await run('auth account edit APP --js-disk-stream 10m --connections 5')
   const {code, stderr} = await nats(push('APP --trace'), options)
-  expect({code, stderr}).toEqual({code: 0, stderr: expect.not.stringContaining('JSZ')})
+  expect({code, stderr}).toEqual({code: 0, stderr: expect.not.stringMatching(JSZ_REQUEST)})
 })
 
 test('a user who may not read the streams is told so, and pushes', async () => {

@@ -160,7 +160,7 @@ describe('inside', () => {
   })
 
   test('a context applies if it is named or selected there', async () => {
-    const show = (flags = '') => `nats context explain ${flags} | grep -c far || true`
+    const show = (flags = '') => `nats context explain ${flags} | grep -cw far || true`
     const lines = [
       show(),
       show('--context prod'),
