@@ -91,7 +91,8 @@ export default class Browse extends NatsCommand {
     // A running command gets signals from the shell.
     this.interruption.passTo((signal) => {
       if (!live.isLent) live.end()
-      else if (!this.shell?.isRunning && signal !== 'SIGINT') process.exit(toExitCode(signal))
+      else if (signal === 'SIGINT') this.interruption.forgetSigint()
+      else if (!this.shell?.isRunning) process.exit(toExitCode(signal))
     })
 
     try {

@@ -56,9 +56,8 @@ export default class ShellCommand extends NatsCommand {
     // A running command handles signals. Afterwards the shell ends, except after Ctrl+C at a
     // prompt.
     this.interruption.passTo((signal) => {
-      if (!shell.isRunning && !(isInteractive && signal === 'SIGINT')) {
-        exitProcess(toExitCode(signal))
-      }
+      if (isInteractive && signal === 'SIGINT') this.interruption.forgetSigint()
+      else if (!shell.isRunning) exitProcess(toExitCode(signal))
     })
 
     try {

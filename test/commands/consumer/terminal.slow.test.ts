@@ -185,7 +185,7 @@ describe('at a terminal', () => {
     await terminal.waitFor('stdout', /400\.00 ┤[\s\S]*Messages Pending\r/)
     terminal.write('\u0003')
     const {code, stdout} = await terminal.done
-    expect(code).toBe(0)
+    expect(code).toBe(130)
 
     for (const caption of [
       'Messages Pending Acks',

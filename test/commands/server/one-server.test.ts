@@ -23,7 +23,7 @@ test('server graph plots a server, and needs a terminal', async () => {
     const {stdout, code} = await running.done
     expect({stdout, code}).toEqual({
       stdout: expect.stringContaining('Server Statistics for old'),
-      code: 0,
+      code: 130,
     })
   }
   await system.fails('server graph old', 2, 'a graph needs a terminal')

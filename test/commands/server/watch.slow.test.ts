@@ -176,7 +176,7 @@ describe('at a terminal', () => {
       'o, O: order  s: subscriptions  d: host names  b: exact numbers  q: quit',
     )
     running.write('\u0003')
-    expect((await running.done).code).toBe(0)
+    expect((await running.done).code).toBe(130)
   })
 })
 

@@ -10,15 +10,16 @@ const {nats} = await startServer({jetstream: true})
 
 const env = {NATS_SERVER_BIN: installedServer('newest')}
 const CTRL_C = '\u0003'
+const LEAVE_SCREEN = '\u001b[?1049l'
 const WAITING = 'sub news --expect 1 --wait 1h'
 
-/** Runs a script in a terminal, and presses Ctrl+C when it has subscribed. */
-async function interrupt(script: string, shell = 'bash') {
+/** Runs a script in a terminal, and presses Ctrl+C when its command is ready. */
+async function interrupt(script: string, shell = 'bash', ready = /Subscribing/) {
   const running = nats.shellInTerminal(`exec ${shell} -c ${quote(script)}`, {
     env,
     cwd: temporaryFolder(),
   })
-  await running.waitFor('stdout', /Subscribing/)
+  await running.waitFor('stdout', ready)
   running.write(CTRL_C)
   return running.done
 }
@@ -74,8 +75,84 @@ test('a script that handles Ctrl+C sees the exit code 130', async () => {
   expect(stdout).toContain('code 130')
 })
 
-test('a command that runs until it is interrupted still exits with 0', async () => {
-  expect((await interrupt('nats sub news; echo code $?')).stdout).toContain('code 0')
+describe('a command that runs until it is interrupted', () => {
+  const RUNS_ON = 'echo went on'
+
+  test.each([
+    `nats sub news --count 100 --dump saved --trigger "echo Ready" && ${RUNS_ON}`,
+    `for i in 1 2; do [ $i = 1 ] && nats sub news || ${RUNS_ON}; done`,
+    `true | nats sub news >out; ${RUNS_ON}`,
+    `nats reply ask yes; ${RUNS_ON}`,
+    `NATS_COMPAT=go nats reply ask yes; ${RUNS_ON}`,
+    `nats bench sub news --no-progress; ${RUNS_ON}`,
+    `nats server run --port 0; ${RUNS_ON}`,
+    `nats server exec -- nats sub news; ${RUNS_ON}`,
+    `echo 'checks: [{name: up, kind: connection}]' >c.yaml; nats server check exporter --config c.yaml --port 0; ${RUNS_ON}`,
+  ])('stops the script %s', async (script) => {
+    const {stdout, code} = await interrupt(script, 'bash', /Subscribing|Listening|Starting|Ready/)
+    expect({stdout, code}).toEqual({stdout: expect.not.stringContaining('went on'), code: 130})
+  })
+
+  test('finishes its backup first, and a script with a trap goes on', async () => {
+    const trigger = `--trigger 'nats pub news hello'`
+    const script = `trap : INT; nats sub news --backup saved ${trigger}; echo code $?; nats backup validate saved`
+    const {stdout, code} = await interrupt(script, 'bash', /Published/)
+    expect({stdout, code}).toEqual({stdout: expect.stringContaining('code 130'), code: 0})
+  })
+
+  test.each([
+    ['+m', 'INT'],
+    ['-m', 'INT'],
+    ['+m', 'TERM'],
+  ])('exits with 0 if a script with set %s stops it with kill -%s', async (control, signal) => {
+    const script = `set ${control}; nats sub news 2>log &
+      until grep -qs Subscribing log; do sleep 0.01; done; kill -${signal} $!; wait $!; echo code $?`
+    const running = nats.shellInTerminal(`exec bash -c ${quote(script)}`, {cwd: temporaryFolder()})
+    expect((await running.done).stdout).toContain('code 0')
+  })
+
+  test('exits with 0 after SIGTERM in the foreground', async () => {
+    const script = `(until grep -qs Subscribing log; do sleep 0.01; done; kill $(cat pid)) &
+      sh -c 'echo $$ >pid; exec nats sub news 2>log'; echo code $?`
+    const {stdout} = await nats.shellInTerminal(script, {cwd: temporaryFolder()}).done
+    expect(stdout).toContain('code 0')
+  })
+
+  test.each([
+    ['browse', CTRL_C, 130],
+    ['browse', 'q', 0],
+    ['stream graph VIEWED', CTRL_C, 130],
+    ['stream graph VIEWED', 'q', 0],
+  ])('in the live view %s, the key %j gives the script %i', async (line, key, expected) => {
+    await nats('stream add VIEWED --subjects viewed --defaults')
+    const running = nats.shellInTerminal(`exec bash -c 'nats ${line}; ${RUNS_ON}'`)
+    await running.waitFor('stdout', /q:? quit/)
+    running.write(key)
+    const {stdout, code} = await running.done
+    expect(stdout).toContain(LEAVE_SCREEN)
+    expect([code, stdout.includes('went on')]).toEqual([expected, expected === 0])
+  })
+
+  test.each(['sub news', 'stream graph VIEWED'])(
+    'nats shell ends only the line %s',
+    async (line) => {
+      await nats('stream add VIEWED --subjects viewed --defaults')
+      const running = nats.shellInTerminal(`exec bash -c 'nats shell; echo code $?'`)
+      await running.waitFor('stdout', /> /)
+      running.write(`${line}\r`)
+      await running.waitFor('stdout', /Subscribing|q: quit/)
+      running.write(CTRL_C)
+      await running.waitFor('stdout', /(Subscribing|q: quit).*> /s)
+      running.write('exit\r')
+      expect((await running.done).stdout).toContain('code 0')
+    },
+  )
+
+  test('server exec passes on the success of a program that handles Ctrl+C', async () => {
+    const program = `trap "exit 0" INT; echo Subscribing; while :; do sleep 0.1; done`
+    const {stdout} = await interrupt(`nats server exec -- sh -c '${program}'; echo code $?`)
+    expect(stdout).toContain('code 0')
+  })
 })
 
 test('a program that uses pipes gets the exit code, and no signal', async () => {

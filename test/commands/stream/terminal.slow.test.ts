@@ -373,6 +373,6 @@ describe('on a terminal', () => {
     await connection.drain()
     await running.waitFor('stdout', /50\.00 ┤/)
     running.write('\u0003')
-    expect((await running.done).code).toBe(0)
+    expect((await running.done).code).toBe(130)
   })
 })

@@ -139,7 +139,7 @@ test('a terminal updates the report each second', async () => {
   await client.publish(...three('rl'))
   await running.waitFor('stdout', /\u001b\[H\u001b\[K╭[\s\S]*│ rl\.a +│ +4 /)
   running.write('\u0003')
-  expect((await running.done).code).toBe(0)
+  expect((await running.done).code).toBe(130)
 })
 
 test('--graph plots the rate of each subscription', async () => {
@@ -156,7 +156,7 @@ test('--graph plots the rate of each subscription', async () => {
   const screen = stdout.split('\u001b[H')[1]!.split(/\r?\n/)
   expect(screen.length).toBeLessThanOrEqual(24)
   expect(Math.max(...screen.map((line) => line.length))).toBeLessThanOrEqual(80)
-  expect(code).toBe(0)
+  expect(code).toBe(130)
 })
 
 describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {

@@ -279,6 +279,11 @@ export class Interruption {
   /** Ends the command at once, as when its connection is lost for good. */
   readonly fail = (error: Error): void => this.rejectForced?.(error)
 
+  /** Call this if SIGINT has ended only a part of the command, such as a line of `nats shell`. */
+  forgetSigint(): void {
+    this.gotSigint = false
+  }
+
   /** Passes all signals to a program that the command runs. */
   passTo(forwardSignal: (signal: NodeJS.Signals) => void): void {
     this.forwardSignal = forwardSignal

@@ -1,8 +1,16 @@
 import {isWindows} from '#core/os/platform.ts'
 import {isBackground} from './job.ts'
-import {isTerminal} from './terminal.ts'
+import {hasNoInput, isTerminal} from './terminal.ts'
 
-const CODE_OF_SIGINT = 130
+export const CODE_OF_SIGINT = 130
+
+const hasTerminal = (): boolean => ([0, 1, 2] as const).some(isTerminal)
+
+/**
+ * Whether a SIGINT means Ctrl+C, and not the `kill -INT $!` of a script. A command that is started
+ * with `&` is a background job, or else has /dev/null as its stdin.
+ */
+export const isReachedByCtrlC = (): boolean => hasTerminal() && !hasNoInput() && !isBackground()
 
 /**
  * Ends the process. After Ctrl+C, bash stops a script only if its command has died from SIGINT, so
@@ -11,7 +19,7 @@ const CODE_OF_SIGINT = 130
 export function exitProcess(code: number): never {
   // The system does not let process 1 die from its own signal.
   const canDie = !isWindows && process.pid !== 1
-  if (code === CODE_OF_SIGINT && canDie && ([0, 1, 2] as const).some(isTerminal)) {
+  if (code === CODE_OF_SIGINT && canDie && hasTerminal()) {
     restoreStreams()
     // The earlier listeners clean up first.
     process.on('exit', () => {

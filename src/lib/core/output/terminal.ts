@@ -18,6 +18,9 @@ export const isTerminal = (fd: 0 | 1 | 2): boolean =>
 /** Whether stderr is /dev/null. Nobody reads a hint then, so no request is sent to find one. */
 export const isStderrDiscarded = (): boolean => classifyDevice(2) === 'null'
 
+/** Whether stdin is /dev/null, as that of `nats … &` in a script. */
+export const hasNoInput = (): boolean => classifyDevice(0) === 'null'
+
 /** Avoids loading node:tty, which takes 4 ms, for pipes, files and /dev/null. */
 const mayBeTerminal = (fd: number): boolean => classifyDevice(fd) === 'other'
 

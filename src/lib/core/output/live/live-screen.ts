@@ -285,11 +285,13 @@ export class LiveView<T extends object> {
   private readonly handleKey = (text: string | undefined, pressed: Key) => {
     const key = keyName(text, pressed)
 
-    // Without raw mode, the terminal itself would send this signal to the process group (pid 0).
+    // Without raw mode, the terminal itself would send these signals to the process group (pid 0).
     if (key === 'ctrl+z' && !isWindows) return process.kill(0, 'SIGTSTP')
     const isHandled = this.options.press?.(key) === true
-    if (!isHandled && (key === 'q' || key === 'ctrl+c')) this.end()
-    else this.redraw()
+    if (isHandled || (key !== 'q' && key !== 'ctrl+c')) return this.redraw()
+    if (key === 'q') return this.end()
+    // Windows has no process groups.
+    return isWindows ? process.emit('SIGINT', 'SIGINT') : process.kill(0, 'SIGINT')
   }
 
   private readonly resize = () => {
