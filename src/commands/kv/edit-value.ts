@@ -8,7 +8,7 @@ import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {MAX_FILE_SIZE} from '#core/os/files.ts'
 import {keyArg, TTL_NOTE} from '#topics/kv/arguments.ts'
-import {describesValue, type Entry} from '#topics/kv/entry.ts'
+import {type Entry, isEntryHeader} from '#topics/kv/entry.ts'
 import {getValue} from '#topics/kv/read.ts'
 import {encodeValue, putValue} from '#topics/kv/write.ts'
 
@@ -29,8 +29,8 @@ ${TTL_NOTE}`
     const entry = await getValue(bucket, key)
     const {revision: expected} = entry
     // The new value has the same compression as the old one, so it keeps its headers, such as
-    // Content-Type and Content-Encoding.
-    const headers = entry.headers?.filter(describesValue)
+    // Content-Type and Content-Encoding. It keeps the TTL too.
+    const headers = entry.headers?.filter(isEntryHeader)
     const encoder = await this.codecs.encoder({encode: readBodyKind(headers)?.compression})
     const value = await readEditableText(entry)
 
@@ -43,7 +43,7 @@ ${TTL_NOTE}`
       const changed = Buffer.from(edited)
       if (changed.equals(value)) return expected
       const encoded = encodeValue(bucket, key, changed, encoder)
-      return putValue(bucket, key, encoded.value, {expected, headers})
+      return putValue(bucket, key, encoded.value, {expected, isOwnCondition: true, headers})
     }
 
     const {editText} = await import('#core/output/programs.ts')

@@ -20,7 +20,7 @@ export default class KvRevert extends NatsCommand {
   static override description =
     `If the key changes in the meantime, nothing is written and the exit code is 8.
 
-${TTL_NOTE}`
+${TTL_NOTE} A deleted key gets the TTL of the restored value.`
   static override examples = examples('CONFIG app.theme 1 --force')
   static override args = {
     bucket: bucketArg,
@@ -46,8 +46,11 @@ ${TTL_NOTE}`
     }
 
     const old = await getValue(bucket, key, args.revision)
-    const {value, headers} = old
-    const expected = (await newestEntry(bucket, key))?.revision ?? 0
+    const {value, headers = []} = old
+    const newest = await newestEntry(bucket, key)
+    // If the TTL of the old value expired, a present value without a TTL would come back.
+    const lastValue = newest?.operation === 'PUT' ? newest : old
+    const ttl = lastValue.headers?.filter(([name]) => name === 'Nats-TTL') ?? []
 
     if (!flags.force) {
       const shown = toTextOrBase64(decodeEntry(old, decoder).value)
@@ -57,8 +60,9 @@ ${TTL_NOTE}`
     await this.changes.confirm(`Really revert to revision ${args.revision}`, flags)
 
     const revision = await putValue(bucket, key, value, {
-      expected,
-      headers: headers?.filter(describesValue),
+      expected: newest?.revision ?? 0,
+      isOwnCondition: true,
+      headers: [...headers.filter(describesValue), ...ttl],
     })
 
     const rows: HistoryRow[] = []

@@ -25,7 +25,7 @@ describe.each([undefined, '2.9'] as const)('on server %s', async (version) => {
     await nats.fails(line, 2, '--force')
     const preview = await nats(`${line} --dry-run`)
     expect(preview).toMatchObject({code: 10, stdout: expect.stringContaining('2 keys')})
-    expect(await nats.json(`${line} --force`)).toEqual({bucket: 'MARKED', keys: 2, changed: 0})
+    expect(await nats.json(`${line} --force`)).toEqual({bucket: 'MARKED', keys: 2})
     expect(await listKeys('MARKED')).toBe('keep\n')
 
     await nats.fails(line, 0, 'Nothing to delete: no keys')
@@ -33,7 +33,7 @@ describe.each([undefined, '2.9'] as const)('on server %s', async (version) => {
     expect(await nats.json('stream info KV_MARKED')).toMatchObject({state: {messages: 7}})
   })
 
-  test('a key that is set after the listing stays', async () => {
+  test('a key that is set after the listing is deleted too', async () => {
     await addBucket('BUSY', ['tmp.a', 'tmp.b'])
     const proxy = await startProxy(server, async (socket, upstream) => {
       upstream.pipe(socket)
@@ -43,8 +43,8 @@ describe.each([undefined, '2.9'] as const)('on server %s', async (version) => {
       }
     })
     const line = `kv del BUSY --pattern 'tmp.*' --force --server ${proxy.url}`
-    await nats.fails(line, 0, 'Skipped 1 key that changed meanwhile')
-    expect(await listKeys('BUSY')).toBe('tmp.b\n')
+    await nats.fails(line, 0, 'Deleted 2 keys')
+    expect(await listKeys('BUSY')).toBe('')
   })
 
   test('a stored key with a wildcard is deleted like the others', async () => {
@@ -62,12 +62,12 @@ describe.each([undefined, '2.9'] as const)('on server %s', async (version) => {
     await nats(`kv edit FULL --max-bucket-size ${state.bytes + 600} --force`)
     const line = "kv del FULL --pattern '>' --force"
 
-    const stderr = expect.stringMatching(/stopped after \d of 20 keys.*\n.*--max-bucket-size/)
+    const stderr = expect.stringMatching(/stopped after (9|10) of 20 keys.*\n.*--max-bucket-size/)
     expect(await nats(line)).toMatchObject({code: 9, stderr})
     await nats('kv edit FULL --max-bucket-size 1MB --force')
     expect(await nats(line)).toMatchObject({code: 0})
     expect(await listKeys('FULL')).toBe('')
-    expect(await nats.json('stream info KV_FULL')).toMatchObject({state: {messages: 40}})
+    expect(await nats.json('stream info KV_FULL')).toMatchObject({state: {last_seq: 40}})
   })
 
   test('the hint makes room for the markers', async () => {
@@ -75,7 +75,7 @@ describe.each([undefined, '2.9'] as const)('on server %s', async (version) => {
     const line = "kv del SMALL --pattern '>' --force"
     const {code, stderr} = await nats(line)
     expect(code).toBe(1)
-    await nats.shell(`${/nats kv edit .*/.exec(stderr)![0]} --force`)
+    await nats.shell(`${/nats kv edit [^`\n]*/.exec(stderr)![0]} --force`)
     expect(await nats.json(line)).toMatchObject({keys: 1})
   })
 

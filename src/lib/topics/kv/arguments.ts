@@ -36,8 +36,7 @@ export const ttlFlag = (what: string) =>
   durationNsFlag({summary: `${what} after this time, in whole seconds`})
 
 /** Help text of the commands that write a new value of an existing key. */
-export const TTL_NOTE =
-  'A TTL applies to a single value. The new value has none, even if the key was created with --ttl.'
+export const TTL_NOTE = 'A key that expires keeps its TTL, which starts again.'
 
 /** The same for commands that have --ttl. */
 export const RENEWAL_NOTE =

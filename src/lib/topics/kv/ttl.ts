@@ -128,7 +128,8 @@ export async function putWithTtl(
     }
 
     try {
-      const revision = await putValue(bucket, key, value, {...options, expected})
+      const isOwnCondition = options.expected === undefined
+      const revision = await putValue(bucket, key, value, {...options, expected, isOwnCondition})
       warnOfExpiry(bucket, key, {ttl, lifetime, olderMarkers: markers}, reporter)
       return revision
     } catch (error) {

@@ -1,6 +1,6 @@
 // An object exists once its metadata is stored, and is deleted once a marker has replaced that.
 // Both writes expect the revision that the command has seen, so one of two concurrent changes
-// fails.
+// fails. On servers before 2.11.5, the command compares that revision itself.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ifSuccessful} from '#core/base/if-successful.ts'
@@ -13,7 +13,7 @@ import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts
 import {addPurged, type PurgedCount} from '#core/jetstream/api/destructive/purged-count.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {OBJECT, purgeSubjects} from '#core/jetstream/bucket/kind.ts'
-import {compareAndSet, publishOne} from '#core/jetstream/publish/one.ts'
+import {compareAndSet, mayAddCondition, publishOne} from '#core/jetstream/publish/one.ts'
 import {UnclearAnswerError, UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
 import type {HeaderList} from '#core/message/headers.ts'
 import {getCheckedChunkSubject, removeChunks} from './chunks.ts'
@@ -30,8 +30,8 @@ import {
 export class UnknownCommitError extends CliError {}
 
 /**
- * How often to send metadata without an acknowledgement. The expected revision prevents a second
- * copy.
+ * How often to send metadata without an acknowledgement. The expected revision, or the rollup,
+ * prevents a second copy.
  */
 const ATTEMPTS = 2
 
@@ -51,15 +51,18 @@ export async function commit(
   const {bucket, name} = meta
   const expected = before?.revision ?? 0
   const subject = before?.subject ?? metaSubject(bucket, name)
-  const headers: HeaderList = [
-    ['Nats-Rollup', 'sub'],
-    ['Nats-Expected-Last-Subject-Sequence', String(expected)],
-  ]
+  const isConditional = mayAddCondition(api)
+  const headers: HeaderList = [['Nats-Rollup', 'sub']]
+  if (isConditional) headers.push(['Nats-Expected-Last-Subject-Sequence', String(expected)])
 
   const message = {subject, headers, data: Buffer.from(toJson(meta))}
-  // `isInDomain` ignores the acknowledgement of a bucket with the same name in another domain.
-  const publish = () => publishOne(api, message, {isInDomain: true})
   const readRevision = async () => (await getMetaBySubject(api, bucket, subject))?.revision ?? 0
+  const publish = async () => {
+    const hasChanged = !isConditional && (await readRevision()) !== expected
+    if (hasChanged) throw createConflictError(meta, expected, undefined)
+    // `isInDomain` ignores the acknowledgement of a bucket with the same name in another domain.
+    return publishOne(api, message, {isInDomain: true})
+  }
   /** Set once any attempt may have stored the message. Only then is there another attempt. */
   let unknownOutcome: UnknownOutcomeError | undefined
   for (let attempt = 1; ; attempt++) {

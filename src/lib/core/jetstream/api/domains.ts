@@ -5,6 +5,10 @@ import type {StreamSource} from './streams.ts'
 export const getOwnDomain = ({connection}: JetStreamApi): string | undefined =>
   (connection.info as {domain?: string} | undefined)?.domain
 
+/** The domain to which the requests of an API go. */
+export const getDomain = (api: JetStreamApi): string | undefined =>
+  readDomain(api.prefix) ?? getOwnDomain(api)
+
 /** `ORDERS in domain hub`; just the name if the API prefix is not that of a domain. */
 export function withDomain(name: string, prefix = ''): string {
   const domain = readDomain(prefix)

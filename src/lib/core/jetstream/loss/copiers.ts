@@ -28,37 +28,6 @@ export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Pro
   }))
 }
 
-/**
- * The warning for a purge of a key-value bucket, which does not reach its mirrors and the streams
- * that have it as a source. Undefined if it has no such copies.
- */
-export async function describeKeptCopies(api: JetStreamApi, stream: string) {
-  const {streams, gap} = await tryToListStreams(api)
-  const names = findAllCopies(stream, streams)
-  if (names.length === 0) {
-    return gap && `the values stay in any copies, which were not checked: ${gap}`
-  }
-
-  // Purging a single key writes a marker with a rollup header. The marker is copied, and removes
-  // the values of the key in each copy that allows rollups.
-  const copies = streams.filter(({config}) => names.includes(config.name))
-  const advice = copies.every(({config}) => config.allow_rollup_hdrs)
-    ? 'purge single keys to remove them there too'
-    : 'to remove them there too, see `nats kv purge --help`'
-  return `any matching values stay in its copies: ${formatNames(names)}; ${advice}`
-}
-
-/** Includes the copies of copies. */
-function findAllCopies(origin: string, streams: ListedStream[]): string[] {
-  const names = new Set([origin])
-  for (const name of names) {
-    const {mirrors, sourcing} = findCopiers(name, streams)
-    for (const copy of [...mirrors, ...sourcing]) names.add(copy)
-  }
-  names.delete(origin)
-  return [...names]
-}
-
 /** `gap` says why streams may be missing from the list; undefined if it is complete. */
 async function tryToListStreams(api: JetStreamApi) {
   const timeout = Math.min(api.timeout, MAX_WAIT_MS)

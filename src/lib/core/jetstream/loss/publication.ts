@@ -48,7 +48,7 @@ const MAX_COUNT_REQUESTS = 64
  */
 const MAX_READ_BYTES = 64 * 2 ** 20
 /** A file stores the length of the headers, if a message has some. */
-const HEADER_LENGTH_BYTES = 4
+export const HEADER_LENGTH_BYTES = 4
 /** The assumed length of the tokens for which the wildcards of a subject stand. */
 const WILDCARD_BYTES = 32
 
@@ -101,7 +101,11 @@ function estimateUnknownBytes({storage}: StreamConfig, subject: string): number 
 }
 
 /** The bytes that a message occupies in a stream, at least. */
-export function storedSize({storage}: StreamConfig, subject: string, size: number): number {
+export function storedSize(
+  {storage}: Partial<StreamConfig>,
+  subject: string,
+  size: number,
+): number {
   // The numbers are what the server counts for each message besides its subject, headers and body.
   return (storage === 'memory' ? 16 : 30) + Buffer.byteLength(subject) + size
 }

@@ -2,7 +2,9 @@ import type {Msg, MsgHdrs} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, toCliError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {retry} from '#core/base/retry.ts'
+import {serverHas} from '#core/base/server-versions.ts'
 import {delay} from '#core/base/timer.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {watchConnection} from '#core/connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '#core/message/outgoing.ts'
 import type {Connection} from '#core/wire/connection.ts'
@@ -127,6 +129,14 @@ async function requestAck(
     stopWatching()
   }
 }
+
+/**
+ * Whether a write may expect a revision that the user has not asked for. On old servers, that can
+ * stop mirrors for good, so the caller compares the revision just before the write instead. The
+ * server of a mirror is unknown, and the connected one stands for it.
+ */
+export const mayAddCondition = ({connection}: JetStreamApi): boolean =>
+  serverHas(getServerInfo(connection).version, 'mirrorsConditionalWrites')
 
 /** How long to wait for another write, and how often to check (ms). */
 const CONFLICT_WAIT_MS = 1000

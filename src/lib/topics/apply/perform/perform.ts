@@ -169,8 +169,8 @@ async function saveValue(api: JetStreamApi, {stream, key, value}: KeyChange): Pr
   const bucket = Bucket.assume(api, toBucketName(KV, stream)!)
   const saved =
     expected === undefined
-      ? createValue(bucket, key, data, {})
-      : putValue(bucket, key, data, {expected})
+      ? createValue(bucket, key, data, {isOwnCondition: true})
+      : putValue(bucket, key, data, {expected, isOwnCondition: true})
   await saved.catch((error) => {
     if (describeError(error).exitCode !== ExitCode.Conflict) throw error
     throw conflict(expected === undefined ? 'it was created meanwhile' : 'it was changed meanwhile')
