@@ -4,6 +4,7 @@ import {statIfExists} from '#core/os/files.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {duration} from '#core/output/human.ts'
 import type {Finding} from '#core/output/layout/findings.ts'
+import {findSharedSubjects} from './account/inserted-names.ts'
 import {checkImportExportLimits, hasJetStream} from './account/limits.ts'
 import {hasPermissions, splitSubjects} from './account/user-limits.ts'
 import {checkCallout} from './callout/settings.ts'
@@ -30,6 +31,7 @@ import {
   listUsers,
   type Operator,
   revokedUntil,
+  toMembers,
   type User,
 } from './store/store.ts'
 import {describeCopies} from './store/two-stores.ts'
@@ -42,6 +44,10 @@ export const CHECKS = {
   commas: {
     title: 'Permissions with a comma',
     why: 'Servers read a list as one subject, so it allows or denies none of its entries.',
+  },
+  shared: {
+    title: 'Users that get the subjects of others',
+    why: 'Servers insert names and tags into the subjects of a role as they are.',
   },
   copies: {title: 'Operators in two stores', why: 'Only the first copy is checked.'},
   tags: {title: 'Tags with upper case letters', why: 'Roles and servers do not match them.'},
@@ -73,6 +79,7 @@ export function checkStore(only: string | undefined, warnWithinMs: number) {
     ...damaged,
     ...operators.flatMap((operator) => [...checkOperator(operator, warnWithinMs)]),
     ...accounts.flatMap((account) => [...checkAccount(account, accounts, warnWithinMs)]),
+    ...accounts.flatMap((account) => checkRoles(account, users)),
     ...users.flatMap((user) => [...checkUser(user, warnWithinMs)]),
   ]
   return {
@@ -132,6 +139,11 @@ function* checkAccount(
     yield {check: 'callout', severity, object, evidence}
   }
 }
+
+const checkRoles = (account: Account, users: User[]): Finding[] =>
+  listRoles(account)
+    .flatMap((role) => findSharedSubjects(toMembers(account, role, users)))
+    .map((evidence) => warning('shared', `account ${account.name}`, evidence))
 
 function* checkUser(user: User, warnWithinMs: number): Iterable<Finding> {
   const {account, claims} = user
@@ -274,7 +286,8 @@ function isAcceptedActivation(
     const {claims} = readJwt<ActivationClaims>(token, 'activation token', 'activation')
     if (!covers(claims.nats.subject, subject)) return false
     if (revokedUntil({nats: exported}, claims.sub) >= (claims.iat ?? 0)) return false
-    return isCurrent(claims) && [source.claims.sub, ...listUserSigners(source)].includes(claims.iss)
+    const identity = source.claims.nats.strict_signing_key_usage ? [] : [source.claims.sub]
+    return isCurrent(claims) && [...identity, ...listUserSigners(source)].includes(claims.iss)
   } catch {
     return false
   }

@@ -12,6 +12,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
 import {findUnreachedUsers} from '../access/unreached.ts'
+import {refuseSharedSubjects} from '../account/inserted-names.ts'
 import {checkImportExportLimits, hasJetStream, UNLIMITED} from '../account/limits.ts'
 import {withTags} from '../flags.ts'
 import type {AccountClaims, Claims, OperatorClaims, Type} from '../jwt/claims.ts'
@@ -24,15 +25,20 @@ import {
   accountFile,
   accountFolder,
   type Entity,
+  ignoreBroken,
   isTrusted,
   listAccountSigners,
+  listRoles,
+  listUsers,
   type Operator,
   operatorFile,
   operatorFolder,
   readAccount,
   readOperator,
+  requiresSigningKeys,
   saveKey,
   signerAmong,
+  toMembers,
 } from '../store/store.ts'
 import {refuseCopies, warnAboutNewOperator} from '../store/two-stores.ts'
 
@@ -259,6 +265,7 @@ export async function changeAccount(
         change(claims)
         keys.push(...addSigningKeyIfRequired(operator, claims.nats))
         checkImportExportLimits(claims.nats, saved)
+        checkRoles(saved, {...saved, claims})
         const getsJetStream =
           hasJetStream(claims.nats.limits) && !hasJetStream(saved.claims.nats.limits)
         if (getsJetStream && isSystem(saved)) {
@@ -278,6 +285,17 @@ export async function changeAccount(
     recordEdit(saved, after)
     return after
   })
+}
+
+/** @throws UsageError if a changed role or tag gives a user the subjects of another one */
+function checkRoles(before: Account, after: Account): void {
+  const hasSameTags = isDeepStrictEqual(before.claims.nats.tags, after.claims.nats.tags)
+  for (const oldRole of listRoles(before)) {
+    const role = listRoles(after).find(({key}) => key === oldRole.key)
+    if (!role || (hasSameTags && isDeepStrictEqual(role, oldRole))) continue
+    const users = listUsers(before, ignoreBroken)
+    refuseSharedSubjects(toMembers(after, role, users), toMembers(before, oldRole, users))
+  }
 }
 
 /**
@@ -310,12 +328,12 @@ export function findAccountSigner({claims: {iss}, operator}: Account): KeyPair {
 }
 
 /**
- * Adds a signing key if the operator requires one.
+ * Adds a signing key if the operator or the account requires one.
  *
  * @returns the new keys to save
  */
-function addSigningKeyIfRequired({claims}: Operator, nats: AccountClaims): KeyPair[] {
-  if (!claims.nats.strict_signing_key_usage || nats.signing_keys?.length) return []
+function addSigningKeyIfRequired(operator: Operator, nats: AccountClaims): KeyPair[] {
+  if (!requiresSigningKeys(operator, {nats}) || nats.signing_keys?.length) return []
   const key = newKey('account')
   nats.signing_keys = [key.getPublicKey()]
   return [key]

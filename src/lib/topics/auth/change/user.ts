@@ -8,6 +8,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
 import {findUnreachedCredentials} from '../access/unreached.ts'
+import {areRelated, refuseSharedSubjects} from '../account/inserted-names.ts'
 import {findEarliestIssue} from '../account/revocations.ts'
 import {checkRoleTags} from '../account/user-limits.ts'
 import {credentials} from '../files.ts'
@@ -20,15 +21,18 @@ import {
   findKey,
   findPlainSigner,
   findUserRole,
+  ignoreBroken,
   isBearerRefused,
   isRevoked,
   isScoped,
   listPlainKeys,
   listUserSigners,
+  listUsers,
   readAccount,
   readUser,
   saveKey,
   signerAmong,
+  toMembers,
   type User,
   userFile,
 } from '../store/store.ts'
@@ -80,15 +84,33 @@ export async function createUser(
   })
 }
 
-/** Signs a user, unless it lacks a tag that its role needs. */
-function signUser(claims: User['claims'], account: Account, signer: KeyPair): string {
+/**
+ * Signs a user, unless it lacks a tag that its role needs, or would get the subjects of others.
+ *
+ * @param before undefined for a new user
+ */
+function signUser(
+  claims: User['claims'],
+  account: Account,
+  signer: KeyPair,
+  before?: User,
+): string {
   const {issuer_account: _, ...nats} = claims.nats
   const {sub} = account.claims
   const iss = signer.getPublicKey()
   const user = {claims: {...claims, iss}, account}
 
   const role = findUserRole(user)
-  if (role) checkRoleTags(role, nats.tags, account.claims.nats.tags)
+  if (role) {
+    checkRoleTags(role, nats.tags, account.claims.nats.tags)
+    const others = before
+      ? [before]
+      : listUsers(account, ignoreBroken, (name) => areRelated(name, claims.name!))
+    refuseSharedSubjects(
+      toMembers(account, role, [...others, user]),
+      toMembers(account, role, others),
+    )
+  }
   const signed = {...claims, nats: iss === sub ? nats : {...nats, issuer_account: sub}}
   return signJwt(signed, signer, findEarliestIssue(account, claims))
 }
@@ -111,7 +133,7 @@ export async function changeUser(
     const changed = changeAndSign(
       saved,
       (claims) => change(claims.nats),
-      (claims) => signUser(claims, account, findUserSigner(saved)),
+      (claims) => signUser(claims, account, findUserSigner(saved), saved),
       {isAccepted: listUserSigners(account).includes(saved.claims.iss) && !isRevoked(saved)},
     )
 
@@ -151,7 +173,7 @@ function findUserSigner(user: User): KeyPair {
 
 /** Creates a JWT with another expiry for a user, without storing it. */
 export const userJwtUntil = (user: User, exp: number) =>
-  signUser({...user.claims, exp}, user.account, findUserSigner(user))
+  signUser({...user.claims, exp}, user.account, findUserSigner(user), user)
 
 /** Removes a user. Its key is kept, to identify the user later. */
 export const removeUser = (user: Pick<User, 'name' | 'file' | 'account'>): Promise<void> =>

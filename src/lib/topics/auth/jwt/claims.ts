@@ -49,6 +49,8 @@ export type AccountClaims = {
   exports?: Export[]
   limits?: AccountLimits
   signing_keys?: (string | Role)[]
+  /** Only signing keys may sign users and activation tokens. Servers before 2.15.4 ignore it. */
+  strict_signing_key_usage?: boolean
   revocations?: Revocations
   mappings?: Mappings
   cluster_traffic?: string

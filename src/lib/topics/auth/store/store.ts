@@ -67,12 +67,13 @@ export const listAccounts = (operator: Operator, onBroken = fail): Account[] =>
     readAccount(operator, name),
   )
 
-export const listUsers = (account: Account, onBroken = fail): User[] =>
+/** @param isWanted selects users by their names, before their JWTs are read */
+export const listUsers = (account: Account, onBroken = fail, isWanted = (_name: string) => true) =>
   readAll(
     [join(accountFolder(account.operator.name, account.name), 'users')],
     '.jwt',
     onBroken,
-    (name) => readUser(account, name),
+    (name) => (isWanted(name) ? readUser(account, name) : undefined),
   )
 
 export const readOperator = (name: string) =>
@@ -170,9 +171,13 @@ export const listAccountSigners = ({claims: {sub, nats}}: Operator): string[] =>
 export const isTrusted = ({claims, operator}: Account): boolean =>
   listAccountSigners(operator).includes(claims.iss)
 
+/** Whether the identity key of an account may not sign its users. */
+export const requiresSigningKeys = (operator: Operator, {nats}: {nats: AccountClaims}): boolean =>
+  Boolean(operator.claims.nats.strict_signing_key_usage || nats.strict_signing_key_usage)
+
 /** The keys that may sign activation tokens, and users without a role. */
 export const listPlainKeys = ({claims: {sub, nats}, operator}: Account): string[] => [
-  ...(operator.claims.nats.strict_signing_key_usage ? [] : [sub]),
+  ...(requiresSigningKeys(operator, {nats}) ? [] : [sub]),
   ...(nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [key] : [])),
 ]
 
@@ -187,7 +192,7 @@ export function findPlainSigner(account: Account, preferred?: string): KeyPair {
     ? "choose one of the account's roles with --key ROLE"
     : `add one: ${shellLine`nats auth account edit ${account.name}`}`
   throw new CliError(
-    `the operator requires signing keys, but account ${account.name} has no signing key without a role`,
+    `signing keys are required, but account ${account.name} has no signing key without a role`,
     {hint},
   )
 }
@@ -206,6 +211,17 @@ type UserInAccount = Pick<User, 'claims' | 'account'>
 
 export const findUserRole = ({claims, account}: UserInAccount) =>
   listRoles(account).find(({key}) => key === claims.iss)
+
+/** A role of an account, with those of these users that have it. */
+export const toMembers = (
+  {claims: account}: Account,
+  role: Role,
+  users: Pick<User, 'claims'>[],
+) => ({
+  role,
+  account,
+  users: users.map(({claims}) => claims).filter(({iss}) => iss === role.key),
+})
 
 /** Whether a user has, or had, a role: it then has no limits of its own. */
 export const isScoped = ({nats}: User['claims']): boolean =>
