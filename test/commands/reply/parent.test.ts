@@ -66,3 +66,65 @@ test('inside server exec, the program does not see the password of the system ac
   expect(stdout).toContain('NATS_SERVER_EXEC=')
   expect(stdout.split(secret!)).toHaveLength(2)
 })
+
+const listVariables = (reply: string) => reply.match(/^NATS_(?!REQUEST_)\w+=.+/gm)!.toSorted()
+/** Omits the record, and what all tests set. */
+const withoutRecord = (reply: string) =>
+  listVariables(reply).filter(
+    (line) => !/^NATS_(SHELL_CONTEXT|SERVER_\w+)=|^NATS_TIMEOUT=10s$/.test(line),
+  )
+
+test.each([
+  ['reply ask', 'ask'],
+  ['service serve ask', 'ask.echo'],
+])('%s adds no variable that other clients follow', async (responder, subject) => {
+  const {reply} = await ask(`${responder} --context stage`, subject, 'env')
+  expect(withoutRecord(reply)).toEqual([])
+})
+
+test('a nats in the program still gets the flags of the responder', async () => {
+  const {reply} = await ask(
+    'reply ask --context stage --timeout 77s',
+    'ask',
+    'nats context explain',
+    {NATS_TIMEOUT: ''},
+  )
+  expect(reply).toContain('1m17s')
+})
+
+test.each(['', '--password env://NATS_PASSWORD', `--server ${stage.url} ${LOGIN}`])(
+  'the variables of the user stay as they are beside the flags %j',
+  async (flags) => {
+    const env = {
+      NATS_PASSWORD: password,
+      NATS_TIMEOUT: '60s',
+      NATS_URL: stage.url,
+      NATS_USER: 'app',
+    }
+    const {reply} = await ask(
+      `reply ask --no-context ${flags}`,
+      'ask',
+      'sh -c "nats rtt 1; env"',
+      env,
+    )
+    expect(withoutRecord(reply)).toEqual(Object.entries(env).map((pair) => pair.join('=')))
+    expect(reply).toContain(`nats://127.0.0.1:${stage.port}:`)
+  },
+)
+
+test('a variable that a flag overrules is replaced, or removed if the value is secret', async () => {
+  const env = {NATS_URL: prod.url, NATS_USER: 'root', NATS_PASSWORD: 'other'}
+  const {reply} = await ask(
+    `reply ask --server ${stage.url} ${LOGIN} --no-context`,
+    'ask',
+    'env',
+    env,
+  )
+  expect(withoutRecord(reply)).toEqual([`NATS_URL=${stage.url}`])
+})
+
+test('the NATS_CONTEXT of the user stays', async () => {
+  const {reply} = await ask('reply ask', 'ask', 'sh -c "nats rtt 1; env"', {NATS_CONTEXT: 'stage'})
+  expect(withoutRecord(reply)).toEqual(['NATS_CONTEXT=stage'])
+  expect(reply).toContain(`nats://127.0.0.1:${stage.port}:`)
+})

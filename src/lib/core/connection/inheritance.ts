@@ -32,6 +32,8 @@ export type Parent = {
   route: (Passed & {key: keyof Context})[]
   /** It is a shell with --server, whose other flags are meant for that server. */
   isShellWithServer?: boolean
+  /** The variables that a responder does not set, because other clients would follow them. */
+  unsetVariables?: Variables
 }
 
 export type Inheritance = {
