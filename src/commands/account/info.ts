@@ -4,6 +4,9 @@ import {accountInfo, type AccountInfo as JetStreamInfo} from '#core/jetstream/ap
 import {renderRecord} from '#core/output/layout/record.ts'
 import {accountSections, identify, identitySections, listNearLimits} from '#topics/account/info.ts'
 
+const UNKNOWN_USER =
+  'Your user, expiry and permissions are unknown: asking for them needs server 2.10, and the permission to publish to $SYS.REQ.USER.INFO. `nats auth explain FILE.creds` reads them from credentials'
+
 export default class AccountInfo extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Show the connected account, its limits and usage'
@@ -26,6 +29,7 @@ export default class AccountInfo extends NatsCommand {
       asked,
     ])
 
+    if (!identity.account) this.notice(UNKNOWN_USER)
     const head = identitySections(identity)
     if ('error' in jetstream) {
       this.log(`${renderRecord('Account Information', head)}\n`)

@@ -62,7 +62,7 @@ describe.each([undefined, '2.9'] as const)('on server %s', async (version) => {
     await nats(`kv edit FULL --max-bucket-size ${state.bytes + 600} --force`)
     const line = "kv del FULL --pattern '>' --force"
 
-    const stderr = expect.stringMatching(/stopped after (9|10) of 20 keys.*\n.*--max-bucket-size/)
+    const stderr = expect.stringMatching(/stopped after (7|10) of 20 keys.*\n.*--max-bucket-size/)
     expect(await nats(line)).toMatchObject({code: 9, stderr})
     await nats('kv edit FULL --max-bucket-size 1MB --force')
     expect(await nats(line)).toMatchObject({code: 0})

@@ -130,7 +130,8 @@ export async function identify(nc: NatsConnection, hasMinimalRequests: boolean) 
     /** A guess from the name of the account, unless `system_account_measured` is true. */
     system_account: isSystem ?? (account === '$SYS' || name === '$SYS' || name === 'SYS'),
     system_account_measured: isSystem !== undefined,
-    expires: expires ? `in ${goDuration(Math.round(expires / 1e9) * 1000)}` : 'never',
+    /** `unknown` if the server does not report the user. */
+    expires: account ? describeExpiry(expires) : 'unknown',
     client_id: info.client_id,
     client_ip: info.client_ip,
     /** In nanoseconds. */
@@ -148,6 +149,9 @@ export async function identify(nc: NatsConnection, hasMinimalRequests: boolean) 
     permissions: permissions ?? undefined,
   }
 }
+
+const describeExpiry = (nanoseconds = 0): string =>
+  nanoseconds ? `in ${goDuration(Math.round(nanoseconds / 1e9) * 1000)}` : 'never'
 
 function mayPublish({allow, deny}: SubjectPermissions, subject: string): boolean {
   const matches = (pattern: string) => covers(pattern, subject)

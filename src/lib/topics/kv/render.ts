@@ -1,5 +1,4 @@
 import {toTextOrBase64} from '#core/base/decode-text.ts'
-import {truncate} from '#core/base/text.ts'
 import {dateTime, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {type Span, styled} from '#core/output/sanitize.ts'
@@ -8,21 +7,13 @@ import type {Entry} from './entry.ts'
 /** A row of `kv history`. Long values are shortened, so that they need little memory. */
 export type HistoryRow = string[]
 
-const MAX_UNSHORTENED_LENGTH = 40
+/** Characters that are shown of a value. */
+const MAX_VALUE_LENGTH = 200
 
-/** Characters that are shown of each end of a long value. */
-const SHOWN_AT_EACH_END = 15
-
-/** Characters that are shown of a value with --decode. */
-const MAX_DECODED_LENGTH = 200
-
-/** Shortens a text without splitting characters that consist of two UTF-16 units. */
+/** Copies whole characters. A mere slice could split one, and would keep the long text in memory. */
 function shorten(text: string): string {
-  if (text.length <= MAX_UNSHORTENED_LENGTH) return text
-  // A character has at most two units, so the rest of a long text need not be split.
-  const start = [...text.slice(0, 2 * SHOWN_AT_EACH_END)].slice(0, SHOWN_AT_EACH_END)
-  const end = [...text.slice(-2 * SHOWN_AT_EACH_END)].slice(-SHOWN_AT_EACH_END)
-  return `${start.join('')}...${end.join('')}`
+  const start = [...text.slice(0, 2 * MAX_VALUE_LENGTH)].slice(0, MAX_VALUE_LENGTH).join('')
+  return start.length < text.length ? `${start}…` : text
 }
 
 /** @param decoded the entry with its decoded value, which is shown as far as it fits */
@@ -36,9 +27,7 @@ export function historyRow(
     marker ? `${operation} (${marker})` : operation,
     dateTime(new Date(created)),
     formatNumber(value.length),
-    decoded
-      ? truncate(toTextOrBase64(decoded.value), MAX_DECODED_LENGTH)
-      : shorten(toTextOrBase64(value)),
+    shorten(toTextOrBase64(decoded?.value ?? value)),
   ]
 }
 

@@ -23,7 +23,7 @@ import {
   unsetValue,
 } from '../config/fields.ts'
 import {dropIgnoredFields} from '../config/ignored-fields.ts'
-import {serverMetadata, withoutServerMetadata} from '../config/metadata.ts'
+import {keptMetadata, withoutServerMetadata} from '../config/metadata.ts'
 import {changeStream} from '../config/stream-fields.ts'
 import {suggestFields} from '../hints/fields.ts'
 
@@ -79,9 +79,9 @@ export function applyFileToConfig<T extends Json>(
   if (keepsAllowDirect) config.allow_direct = before.allow_direct
   // Not even a complete file ends a pause that it does not mention.
   if (!('pause_until' in file)) config.pause_until = before.pause_until
-  // A file never removes the metadata that the server has added.
+  // A file never removes the metadata that the server or `apply` has added.
   if (isComplete || 'metadata' in file) {
-    config.metadata = {...serverMetadata(before), ...(file.metadata as object | undefined)}
+    config.metadata = {...keptMetadata(before), ...(file.metadata as object | undefined)}
   }
 
   const hasValueInBase = (name: string) =>

@@ -60,7 +60,9 @@ export async function addConsumer(
     readStreamForFilters(api, stream, given.config),
   ])
 
-  const config = existing ? await keepRelativeTimes(api, given, existing) : given.config
+  const timed = existing ? await keepRelativeTimes(api, given, existing) : given.config
+  const keepsAckPolicy = existing && given.assumesAckPolicy
+  const config = keepsAckPolicy ? {...timed, ack_policy: existing.config.ack_policy} : timed
   const wanted = {...given, config}
   const compared = existing ? await compareConsumer(api, wanted, existing) : []
   // Only `consumer edit` and `resume` end a pause.

@@ -12,7 +12,7 @@ import {goDuration} from '#core/output/human.ts'
 import {join, type Span, styles, type Text} from '#core/output/sanitize.ts'
 import {isName} from '../api/name.ts'
 import type {Requirement} from '../api/requirements.ts'
-import {ownMetadata, serverMetadata} from './metadata.ts'
+import {keptMetadata, ownMetadata} from './metadata.ts'
 import {expandDomains} from './source-domain.ts'
 
 /** The type of a field. Durations are in nanoseconds, and times in RFC 3339. */
@@ -135,7 +135,7 @@ export function changesByFlags(
 }
 
 function convertFlagValue(value: unknown, kind: FieldKind, config: Json): unknown {
-  if (kind === 'notes') return {...serverMetadata(config), ...metadataMap(value as string[])}
+  if (kind === 'notes') return {...keptMetadata(config), ...metadataMap(value as string[])}
   // Flags accept abbreviations: m for memory, work for workqueue.
   if (typeof kind === 'object' && 'oneOf' in kind) {
     return kind.oneOf.find((one) => one.startsWith(String(value)))

@@ -22,6 +22,12 @@ const entries = ({metadata}: WithMetadata) =>
 export const serverMetadata = (config: WithMetadata): Metadata =>
   Object.fromEntries(entries(config).filter(([key]) => SERVER_KEYS.includes(key)))
 
+/** The entries that stay when the user gives new metadata: SERVER_KEYS, and the marks of `apply`. */
+export const keptMetadata = (config: WithMetadata): Metadata =>
+  Object.fromEntries(
+    entries(config).filter(([key]) => SERVER_KEYS.includes(key) || key.startsWith('nats-cli-')),
+  )
+
 /** The entries that users set: all but the SERVER_KEYS. */
 export const ownMetadata = (config: WithMetadata): Metadata =>
   Object.fromEntries(entries(config).filter(([key]) => !SERVER_KEYS.includes(key)))

@@ -13,7 +13,7 @@ import {checkName} from '#core/jetstream/api/name.ts'
 import {describeReplacedWait} from '#core/jetstream/change/warnings.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {PUSH_FIELDS} from '#core/jetstream/config/exclusions.ts'
-import {serverMetadata} from '#core/jetstream/config/metadata.ts'
+import {keptMetadata} from '#core/jetstream/config/metadata.ts'
 import {nanoDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type ConsumerOptions, readBackoffRange} from './flags.ts'
@@ -102,7 +102,7 @@ const CONVERSIONS_BY_FLAG: {
   [flag: string]: (value: never, base: ConsumerConfig, now: Date) => unknown
 } = {
   sample: (percent: number) => (percent > 0 ? String(percent) : ''),
-  metadata: (values: string[], base) => ({...serverMetadata(base), ...metadataMap(values)}),
+  metadata: (values: string[], base) => ({...keptMetadata(base), ...metadataMap(values)}),
   pause: (until: string, _base, now) => pauseUntil(until, now).toISOString(),
 }
 
