@@ -1,10 +1,19 @@
+import {fstatSync} from 'node:fs'
 import {isWindows} from '#core/os/platform.ts'
-import {isBackground} from './job.ts'
+import {findJobState, isBackground} from './job.ts'
 import {hasNoInput, isTerminal} from './terminal.ts'
 
 export const CODE_OF_SIGINT = 130
 
-const hasTerminal = (): boolean => ([0, 1, 2] as const).some(isTerminal)
+/**
+ * A script can redirect all three streams, and still get Ctrl+C. But if stdout is a pipe too, a
+ * program probably runs this one, and wants its exit code.
+ */
+function hasTerminal(): boolean {
+  if (([0, 1, 2] as const).some(isTerminal)) return true
+  const output = fstatSync(1)
+  return !output.isFIFO() && !output.isSocket() && findJobState() === 'foreground'
+}
 
 /**
  * Whether a SIGINT means Ctrl+C, and not the `kill -INT $!` of a script. A command that is started

@@ -17,17 +17,20 @@ function processGroups(): number[] {
   }
 }
 
+/** Undefined without a controlling terminal, and on Windows, which has no process groups. */
+export function findJobState(): 'foreground' | 'background' | undefined {
+  try {
+    const [group, foreground = 0] = processGroups()
+    // This is negative without a controlling terminal.
+    if (foreground <= 0) return undefined
+    return foreground === group ? 'foreground' : 'background'
+  } catch {
+    return undefined
+  }
+}
+
 /**
  * Whether this is a background job, as with `nats … &` or `timeout` in a script. The system would
  * stop it as soon as it reads from the terminal or changes its mode, and then only SIGKILL ends it.
  */
-export function isBackground(): boolean {
-  try {
-    const [group, foreground = 0] = processGroups()
-    // This is negative without a controlling terminal.
-    return foreground > 0 && foreground !== group
-  } catch {
-    // Windows has no process groups.
-    return false
-  }
-}
+export const isBackground = (): boolean => findJobState() === 'background'
