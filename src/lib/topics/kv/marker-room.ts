@@ -51,7 +51,7 @@ function findPeak({bucket, operation, keys}: Removal, {config, state}: LeaderInf
 
 /** The hint for a full bucket. Undefined if the markers fit. */
 export function suggestRoom(removal: Removal, info: LeaderInfo): string | undefined {
-  const {name, stream, subject} = removal.bucket
+  const {name, stream} = removal.bucket
   const peak = findPeak(removal, info)
   const exceeds = (needed: number, limit: unknown) => Number(limit) > 0 && needed > Number(limit)
   // With "discard new", the server wants room for a marker before it removes the replaced value.
@@ -64,8 +64,12 @@ export function suggestRoom(removal: Removal, info: LeaderInfo): string | undefi
   ].filter(Boolean)
   if (edits.length === 0) return undefined
 
-  const purge = shellLine`nats stream purge ${stream} --subject ${subject(removal.pattern)}`
-  return `raise its limit first with \`${edits.join(' && ')}\`. Or remove the keys and their history without markers, so that watchers and mirrors are not notified: ${purge}`
+  return `raise its limit first with \`${edits.join(' && ')}\`. Or ${suggestNoMarkers(removal)}`
+}
+
+export function suggestNoMarkers({bucket, pattern}: Pick<Removal, 'bucket' | 'pattern'>): string {
+  const purge = shellLine`nats stream purge ${bucket.stream} --subject ${bucket.subject(pattern)}`
+  return `remove the keys and their history without markers, so that watchers and mirrors are not notified: ${purge}`
 }
 
 /** @throws CliError (8) if the bucket could discard other keys to make room for the markers */

@@ -28,6 +28,21 @@ export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Pro
   }))
 }
 
+/**
+ * A purge marker has a rollup header, which removes the values of its key in each copy that allows
+ * rollups. This finds the other copies of a bucket, and copies of copies, as far as the user can list them.
+ */
+export async function findCopiesWithoutRollups(api: JetStreamApi, origin: string) {
+  const {streams} = await tryToListStreams(api)
+  const names = new Set([origin])
+  for (const name of names) {
+    const {mirrors, sourcing} = findCopiers(name, streams)
+    for (const copy of [...mirrors, ...sourcing]) names.add(copy)
+  }
+  const copies = streams.filter(({config}) => names.has(config.name) && !config.allow_rollup_hdrs)
+  return copies.map(({config}) => config.name)
+}
+
 /** `gap` says why streams may be missing from the list; undefined if it is complete. */
 async function tryToListStreams(api: JetStreamApi) {
   const timeout = Math.min(api.timeout, MAX_WAIT_MS)

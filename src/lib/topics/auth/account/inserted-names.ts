@@ -14,6 +14,7 @@ export type Members = {role: Role; account: Named; users: Named[]}
 /** Servers ignore the case of a function, and newer ones the space around it. */
 const FUNCTION = /\{\{\s*(account-)?(?:name\(\)|tag\(([^()]+)\))\s*\}\}/gi
 const NAME_FUNCTION = /\{\{\s*name\(\)\s*\}\}/gi
+const INSERTS_WILDCARD = 'inserts the wildcard'
 
 /** Describes each name and tag with which a user gets the subjects of another one. */
 export function findSharedSubjects({role, account, users}: Members): string[] {
@@ -31,7 +32,7 @@ function findWildcards(subjects: string[], user: Named, account: Named): string[
     const {name = '', nats} = isOfAccount ? account : user
     const owner = `${isOfAccount ? 'account' : 'user'} ${quote(name)}`
     const describe = (what: string) =>
-      `inserts the wildcard in ${what} of ${owner} into its subjects`
+      `${INSERTS_WILDCARD} in ${what} of ${owner} into its subjects`
     if (tagName === undefined) return hasWildcard(name) ? [describe('the name')] : []
 
     const prefix = `${tagName.toLowerCase()}:`
@@ -86,8 +87,8 @@ export function refuseSharedSubjects(after: Members, before: Members | undefined
   const known = new Set(before && findSharedSubjects(before))
   const added = findSharedSubjects(after).find((problem) => !known.has(problem))
   if (added === undefined) return
-  throw new UsageError(
-    added,
-    'choose a name or tag without * and >, and no name that continues another one after a dot. A user that needs the subjects of others needs another role',
-  )
+  const remedy = added.includes(INSERTS_WILDCARD)
+    ? 'leave out * and >'
+    : 'choose a name that does not continue another one after a dot'
+  throw new UsageError(added, `${remedy}, or use another role`)
 }
