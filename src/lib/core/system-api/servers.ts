@@ -3,6 +3,7 @@
 // error, or no response. This file also has the errors and texts for faults and selections.
 
 import {CliError, ExitCode, LOGIN_FLAGS, UsageError} from '#core/base/errors.ts'
+import {looksLikeId} from '#core/base/key-text.ts'
 import {counted} from '#core/output/human.ts'
 import {
   type AnswerFault,
@@ -246,7 +247,7 @@ export async function findOnlyServerName(servers: Servers): Promise<string> {
  * Whether a word is the id of a server (`NCZFH2…`, a public NKEY). Each start has a new id, which
  * is also the name of a server without `server_name`.
  */
-export const isServerId = (word: string): boolean => /^N[A-Z2-7]{55}$/.test(word)
+export const isServerId = (word: string): boolean => looksLikeId('N', word)
 
 /** Selects a server by its name or its id. */
 export const byNameOrId = (word: string): ServerSelection =>

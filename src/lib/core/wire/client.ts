@@ -20,7 +20,7 @@ import {Transport, type TransportOwner} from './transport.ts'
 /** One attempt to connect. Times are in milliseconds. */
 export type PlannedAttempt = {
   route: Route
-  authenticate(nonce?: string): Auth
+  authenticate(nonce?: string): Auth | Promise<Auth>
   /** The time to wait before the attempt. */
   wait: number
   /** The time limit for the whole attempt. */
@@ -73,7 +73,7 @@ export class Client implements TransportOwner, ConnectionOwner {
       name,
       timeout,
       inboxPrefix,
-      authenticator: (nonce) => this.authenticate(nonce),
+      authenticator: (nonce, signal) => this.authenticate(nonce, signal),
       tls: requiresTls ? {} : undefined,
       // With these options, nats.js neither chooses a server, nor waits, nor gives up by itself.
       reconnectToServer: () => this.chooseServer(),
@@ -146,11 +146,15 @@ export class Client implements TransportOwner, ConnectionOwner {
   }
 
   /** An error only fails the attempt. If it were thrown, nats.js would not try again. */
-  private authenticate(nonce?: string): Auth {
+  private authenticate(nonce?: string, abandoned?: AbortSignal): Auth | Promise<Auth> {
+    const fail = (error: unknown) => {
+      if (!abandoned?.aborted) this.failAttempt(error as Error)
+    }
     try {
-      return this.currentAttempt.authenticate(nonce)
+      const auth = this.currentAttempt.authenticate(nonce)
+      return auth instanceof Promise ? auth.catch(fail) : auth
     } catch (error) {
-      this.failAttempt(error as Error)
+      fail(error)
     }
   }
 

@@ -40,5 +40,8 @@ export function locate(folders: string[], ...names: string[]): string {
   return paths.find(existsSync) ?? paths[0]!
 }
 
-export const locateSeed = (publicKey: string): string =>
-  locate(listKeyFolders(), 'keys', publicKey.charAt(0), publicKey.slice(1, 3), `${publicKey}.nk`)
+/** `keys/A/BC/ABC….nk`, or `keys/A/PQ2/QR/APQ2QR….nk` for the ID of a post-quantum key. */
+export function locateSeed(id: string): string {
+  const folders = id.startsWith('PQ', 1) ? [id.slice(1, 4), id.slice(4, 6)] : [id.slice(1, 3)]
+  return locate(listKeyFolders(), 'keys', id.charAt(0), ...folders, `${id}.nk`)
+}

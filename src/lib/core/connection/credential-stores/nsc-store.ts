@@ -2,12 +2,12 @@ import {existsSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
 import {UsageError} from '#core/base/errors.ts'
 import {isObject, parseJson} from '#core/base/json.ts'
+import {looksLikeId} from '#core/base/key-text.ts'
 import {readTextIfExists} from '#core/os/files.ts'
 import {listKeyFolders, listStoreFolders, locate, locateSeed} from './nsc-folders.ts'
 
 /** Other forms, such as those with a query, need the program nsc. */
 const USER_URL = /^nsc:\/\/([^/\\?.][^/\\?]*)\/([^/\\?.][^/\\?]*)\/([^/\\?.][^/\\?]*)$/
-const USER_KEY = /^U[A-Z2-7]{55}$/
 
 export type StoredUser = {
   /** Reads the JWT and the seed. */
@@ -50,7 +50,7 @@ export function findStoredUser(where: string, url: string): StoredUser {
   const readCredentials = () => {
     const jwt = readTextIfExists(join(store, path)) ?? ''
     const key = String(readClaims(jwt).sub)
-    const seed = USER_KEY.test(key) ? readTextIfExists(locateSeed(key)) : undefined
+    const seed = looksLikeId('U', key) ? readTextIfExists(locateSeed(key)) : undefined
     const text = seed
       ? `${jwt}\n${seed}`
       : readTextIfExists(locate(listKeyFolders(), 'creds', operator, account, `${user}.creds`))

@@ -26,6 +26,8 @@ export type Login = {
   key?: {kind: keyof typeof LABELS; setting: Setting}
   /** The JWT of the last attempt to log in. `openLogin` adds it, after it has read the key. */
   jwt?: string
+  /** Whether that attempt had more bytes than a server accepts by default, unless it is new. */
+  isLong?: boolean
   /** The sent credentials as text, without secrets: `user "app" (NATS_USER)`. */
   sent: string[]
   /** The credentials that are not sent, and why. */

@@ -10,13 +10,15 @@ export type OpenLogin = {
   /** The credentials of the last attempt. `authenticate` updates this. */
   login: Login
   /** Reads the current secrets, and signs the nonce of a server. */
-  authenticate(nonce?: string): Auth
+  authenticate(nonce?: string): Auth | Promise<Auth>
   /**
    * Derives the key from the seed ahead of time, which makes `authenticate` faster. The replacement
    * for tweetnacl (scripts/build/slim/nacl.cjs) caches derived keys.
    */
   prepareKey(): void
 }
+
+const DEFAULT_MAX_CONTROL_LINE = 4096
 
 /**
  * Checks the credentials for each server.
@@ -43,8 +45,15 @@ async function openLogin(readSettings: () => Settings, server: Server): Promise<
 
   const authenticate = (nonce?: string) => {
     const login = chooseLogin(readSettings(), server)
-    const signed = sign?.(nonce) as {jwt?: string} | undefined
-    opened.login = {...login, jwt: signed?.jwt}
+    const signed = sign?.(nonce)
+    return signed instanceof Promise
+      ? signed.then((auth) => combine(login, auth))
+      : combine(login, signed)
+  }
+  const combine = (login: Login, auth: Auth) => {
+    const signed = auth as {jwt?: string; nkey?: string; sig?: string} | undefined
+    const isLong = Object.values(signed ?? {}).join('').length > DEFAULT_MAX_CONTROL_LINE
+    opened.login = {...login, jwt: signed?.jwt, isLong}
 
     // Several kinds may be sent together, as with multiAuthenticator of nats.js.
     const {user, password: pass, token: auth_token} = login
@@ -53,10 +62,10 @@ async function openLogin(readSettings: () => Settings, server: Server): Promise<
     const omitsNkey = pass !== undefined && login.key?.kind !== 'nkey'
     return {user, pass, auth_token, ...signed, ...(omitsNkey && {nkey: undefined})} as Auth
   }
-  const prepareKey = () => {
+  const prepareKey = async () => {
     try {
       // Signing any text derives the key.
-      sign?.('unused')
+      await sign?.('unused')
     } catch {
       // `authenticate` reads the secrets again, and reports their errors.
     }
