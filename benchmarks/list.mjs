@@ -13,6 +13,7 @@ export const BENCHMARKS = {
   protobuf: ['protobuf.mjs', 'decoding Protobuf'],
   decode: ['decode.mjs', 'decoding other formats, and its limits'],
   system: ['system.mjs', 'the responses of many servers'],
+  auth: ['auth.ts', 'logins and stores with Ed25519 and ML-DSA keys'],
   browse: ['browse.mjs', '`nats browse` with many streams'],
   bench: ['bench.mjs', 'each kind of `nats bench`'],
   'bench-exchange': ['bench-exchange.mjs', 'the kinds of `nats bench` that wait for each answer'],

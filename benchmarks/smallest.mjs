@@ -29,6 +29,7 @@ const SMALLEST = {
   // The bodies of `limits` cannot be smaller. test/commands/decode/limits.long.test.ts decodes them.
   decode: {env: {MESSAGES: 10}, args: ['speed']},
   system: {env: {SERVERS: 3, BYTES: 2000}},
+  auth: {env: {USERS: 3}},
   browse: {env: {STREAMS: 100, SECONDS: 0.1}},
   bench: {},
   'bench-exchange': {},

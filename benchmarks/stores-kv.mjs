@@ -95,5 +95,15 @@ await compare([
     bare: () => load([BIN, 'kv', 'import', 'INTO', file]),
     bareName: 'kv import',
   },
+  {
+    name: `kv purge with a pattern, ${ENTRIES} keys, next to their import`,
+    prepare: async () => {
+      await makeBucket('WATCH', ENTRIES)
+      await timed(1, [BIN, 'kv', 'export', 'WATCH', '--output', file])
+    },
+    nats: () => timed(ENTRIES, [BIN, 'kv', 'purge', 'INTO', 'users.>', '--force']),
+    bare: () => load([BIN, 'kv', 'import', 'INTO', file]),
+    bareName: 'kv import',
+  },
 ])
 await close()

@@ -5,8 +5,9 @@ import {contextNames} from '#core/connection/context-store/store.ts'
 import {openSecret} from '#core/connection/login/secrets.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {readText, shownFile} from '#topics/auth/files.ts'
-import {readJwt} from '#topics/auth/jwt/jwt.ts'
+import {NOT_VERIFIED} from '#topics/auth/jwt/jwt.ts'
 import {explainClaims} from '#topics/auth/show/explain.ts'
+import {readOutsideJwt} from '#topics/auth/store/store.ts'
 
 export default class AuthExplain extends NatsCommand {
   readonly impact = 'reads'
@@ -25,7 +26,9 @@ export default class AuthExplain extends NatsCommand {
     const {args} = await this.parse(AuthExplain)
     const {where, text} = await this.find(args.target)
 
-    const explained = explainClaims(readJwt(text, where).claims, this.reporter)
+    const read = readOutsideJwt(text, where)
+    if (!read.isVerified) this.warn(NOT_VERIFIED)
+    const explained = explainClaims(read, this.reporter)
 
     this.log(explained.text)
     return explained.result

@@ -1,14 +1,14 @@
 import type {KeyPair} from '@nats-io/nkeys'
-import {UsageError} from '#core/base/errors.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
 import {Args, examples, forceOverrideFlag} from '#core/flags/flags.ts'
 import {planAccountImport, planUserImport} from '#topics/auth/change/import.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
 import {readKey, readText, shownFile} from '#topics/auth/files.ts'
-import type {AccountClaims, Claims} from '#topics/auth/jwt/claims.ts'
-import {readJwt} from '#topics/auth/jwt/jwt.ts'
+import {type AccountClaims, type Claims, getIdentityKey} from '#topics/auth/jwt/claims.ts'
+import {NOT_VERIFIED} from '#topics/auth/jwt/jwt.ts'
 import {extractKey, hasSeed, requireSeed} from '#topics/auth/jwt/nkeys.ts'
 import {chooseOperator, operatorFlag} from '#topics/auth/store/select.ts'
-import {hasKey} from '#topics/auth/store/store.ts'
+import {hasKey, readOutsideJwt} from '#topics/auth/store/store.ts'
 
 export default class AuthImport extends AccountCommand {
   readonly impact = 'writes'
@@ -29,11 +29,17 @@ export default class AuthImport extends AccountCommand {
     const {args, flags} = await this.parse(AuthImport)
     const where = shownFile(args.file)
     const text = await readText(args.file)
-    const imported = readJwt<AccountClaims>(text, where)
+    const imported = readOutsideJwt<AccountClaims>(text, where)
     const {sub, name, nats} = imported.claims
+    const identity = getIdentityKey(imported.claims)
     if (nats.type !== 'account' && nats.type !== 'user') {
       const hint = 'for an operator, use nats auth operator import'
       throw new UsageError(`${where} does not contain an account or a user`, hint)
+    }
+    if (!imported.isVerified) {
+      const signer = nats.type === 'user' ? 'account' : 'operator'
+      const hint = `import the version of its ${signer} that has the key ${imported.claims.iss} first`
+      throw new CliError(`${where}: ${NOT_VERIFIED}`, {hint})
     }
 
     const keys = await Promise.all((args.key ?? []).map((file) => readKey(file)))
@@ -44,14 +50,14 @@ export default class AuthImport extends AccountCommand {
     const plan = (nats.type === 'user' ? planUserImport : planAccountImport)(operator, imported)
     await this.store(plan, flags, keys)
 
-    this.log(`Imported ${plan.title}${hasKey(sub) ? '' : ', without its seed'}`)
-    return {type: nats.type, name, public_key: sub, seed_in_store: hasKey(sub)}
+    this.log(`Imported ${plan.title}${hasKey(identity) ? '' : ', without its seed'}`)
+    return {type: nats.type, name, public_key: sub, seed_in_store: hasKey(identity)}
   }
 }
 
 function checkKeys({sub, nats}: Claims<AccountClaims>, keys: KeyPair[]): void {
   const signing = (nats.signing_keys ?? []).map((key) => (typeof key === 'string' ? key : key.key))
-  const known = [sub, ...signing, nats.authorization?.xkey]
+  const known = [sub, nats.public_key, ...signing, nats.authorization?.xkey]
   for (const key of keys) {
     requireSeed(key, 'be imported')
     if (!known.includes(key.getPublicKey())) {

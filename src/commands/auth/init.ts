@@ -11,9 +11,10 @@ import {
 } from '#core/flags/flags.ts'
 import {isStdout} from '#core/os/files.ts'
 import {refuseExisting} from '#topics/auth/files.ts'
-import {serviceUrl} from '#topics/auth/flags.ts'
+import {algorithmFlag, serviceUrl} from '#topics/auth/flags.ts'
 import {listNextSteps, renderSummary} from '#topics/auth/init/advice.ts'
 import {
+  refuseOtherAlgorithm,
   refuseOtherUrls,
   refuseSystemAccount,
   refuseTakenContexts,
@@ -45,6 +46,7 @@ export default class AuthInit extends NatsCommand {
         summary: 'Name of the account for applications',
       }),
       url: textFlag('URLS', 'URLs of the servers, for the operator and the contexts'),
+      alg: algorithmFlag('ed25519'),
       output: textFlag('FILE', 'Configuration file to write (default: NAME.conf)'),
       force: forceOverrideFlag('Replace an existing configuration file'),
     },
@@ -62,6 +64,7 @@ export default class AuthInit extends NatsCommand {
     const givenUrls = flags.url?.split(',').map(parseUrl)
     const existing = readOperator(name)
     refuseSystemAccount(existing, flags.account)
+    refuseOtherAlgorithm(existing, flags.alg)
     if (!existing) {
       refuseTakenContexts(name)
       refuseExisting(output, flags.force)
@@ -71,7 +74,7 @@ export default class AuthInit extends NatsCommand {
 
     const urls = givenUrls ?? getDefaultUrls(existing)
     const setup = new Setup(urls, this.reporter)
-    const operator = await setup.ensureOperatorAndSystemAccount(name, existing)
+    const operator = await setup.ensureOperatorAndSystemAccount(name, existing, flags.alg)
     const appAccount = await setup.ensureAppAccount(operator, flags.account)
     const accounts = listAccounts(operator)
     // This comes before the logins, because it fails if the store lacks the system account.

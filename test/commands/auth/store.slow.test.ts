@@ -160,7 +160,7 @@ describe('the store', () => {
     const {newKey, getSeed} = await import('#topics/auth/jwt/nkeys.ts')
     const [operator, signer, account, second, user] = (
       ['operator', 'operator', 'account', 'account', 'user'] as const
-    ).map(newKey)
+    ).map((kind) => newKey(kind))
 
     const write = (path: string, text: string) => {
       mkdirSync(join(file(path), '..'), {recursive: true})

@@ -1,3 +1,4 @@
+import {execFileSync} from 'node:child_process'
 import {inject} from 'vitest'
 import {skipCurrent} from '../runner.ts'
 import {NO_SERVER, type ServerVersion} from './obtain.ts'
@@ -12,4 +13,16 @@ export function installedServer(version: ServerVersion): string {
   const paths = inject('servers')
   if (!paths[version]) skipCurrent(`${NO_SERVER} ${version}`)
   return paths[version] ?? paths.newest
+}
+
+/** Skips the running test if the newest server is older. In `.ci/release`, it fails instead. */
+export function needServerSince(wanted: string): void {
+  const version = /\d+\.\d+\.\d+/.exec(
+    execFileSync(installedServer('newest'), ['--version']).toString(),
+  )![0]
+  if (version.localeCompare(wanted, 'en', {numeric: true}) >= 0) return
+  if (process.env.IS_RELEASE) {
+    throw new Error(`set NATS_SERVER_BIN to nats-server ${wanted} or later`)
+  }
+  skipCurrent(`${NO_SERVER} ${wanted} or later`)
 }

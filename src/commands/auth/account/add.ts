@@ -1,3 +1,4 @@
+import {toId} from '#core/base/key-ids.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, textFlag, withDefaultsInHelp, withGroups} from '#core/flags/flags.ts'
 import {askText, askYes, describeDefaults} from '#core/output/prompt/ask.ts'
@@ -10,6 +11,7 @@ import {
   UNLIMITED,
 } from '#topics/auth/account/limits.ts'
 import {createAccount} from '#topics/auth/change/change.ts'
+import {algorithmFlag} from '#topics/auth/flags.ts'
 import {renderAccount, storedAccount} from '#topics/auth/show/render.ts'
 import {chooseOperator, operatorFlag} from '#topics/auth/store/select.ts'
 
@@ -31,6 +33,7 @@ export default class AuthAccountAdd extends NatsCommand {
       'KEY',
       'Public key of the operator to sign with (default: the first one with a stored seed)',
     ),
+    alg: algorithmFlag('that of its signer'),
     ...withDefaultsInHelp(accountFlags, {
       connections: '-1',
       subscriptions: '-1',
@@ -60,7 +63,13 @@ export default class AuthAccountAdd extends NatsCommand {
     const claims = {iss: '', sub: '', nats: {type: 'account' as const, limits: UNLIMITED}}
     applyAccountFlags(claims, {...flags, jetstream})
 
-    const account = await createAccount(operator, name, claims, flags.key)
+    const account = await createAccount(
+      operator,
+      name,
+      claims,
+      flags.key && toId(flags.key),
+      flags.alg,
+    )
 
     if (!isGiven && !asks) this.inform(describeDefaults('JetStream is off without --jetstream'))
     this.log(renderAccount(account))

@@ -39,12 +39,13 @@ export default class AuthAccountQuery extends ResolverCommand {
         ? args.account
         : (await chooseAccount(this.reporter, args.account, operator)).claims.sub
 
-    const {jwt, claims} = await query(audience, nameOrKey)
+    const version = await query(audience, nameOrKey)
+    const {jwt, claims} = version
     if (args.output !== undefined) writeNew(args.output, jwt, flags.force)
 
     if (!isStdout(args.output)) this.log(renderAccountClaims(claims.name ?? claims.sub, claims))
     if (flags.save) {
-      const plan = planAccountPull(await chooseOperator(this.reporter, operator), {jwt, claims})
+      const plan = planAccountPull(await chooseOperator(this.reporter, operator), version)
       await this.store(plan, flags)
       this.notice(`Saved ${plan.title} in the store`)
     }

@@ -2,6 +2,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {readKey} from '#topics/auth/files.ts'
 import {kindOfKey} from '#topics/auth/jwt/nkeys.ts'
+import {getWholeKey} from '#topics/auth/jwt/post-quantum.ts'
 
 export default class AuthNkeyShow extends NatsCommand {
   readonly impact = 'reads'
@@ -14,12 +15,14 @@ export default class AuthNkeyShow extends NatsCommand {
     }),
   }
 
+  /** `id` is the short name of a post-quantum key, which JWTs and servers use. */
   async run() {
     const {args} = await this.parse(AuthNkeyShow)
 
-    const publicKey = (await readKey(args.key, this.interrupt)).getPublicKey()
+    const key = await readKey(args.key, this.interrupt)
+    const [id, publicKey] = [key.getPublicKey(), getWholeKey(key)]
 
     this.log(publicKey)
-    return {type: kindOfKey(publicKey), public_key: publicKey}
+    return {type: kindOfKey(id), public_key: publicKey, id: id === publicKey ? undefined : id}
   }
 }

@@ -3,6 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {readInput, readPublicKey, readText} from '#topics/auth/files.ts'
 import {verifies} from '#topics/auth/jwt/nkeys.ts'
+import {getWholeKey} from '#topics/auth/jwt/post-quantum.ts'
 
 export default class AuthNkeyVerify extends NatsCommand {
   readonly impact = 'reads'
@@ -25,7 +26,7 @@ export default class AuthNkeyVerify extends NatsCommand {
 
     const valid = verifies(key, await readInput(args.file, this.interrupt), signature)
 
-    const result = {public_key: key.getPublicKey(), valid}
+    const result = {public_key: getWholeKey(key), valid}
     if (!valid) throw new CliError('the signature does not match this file and key', {result})
     this.log('Verified OK')
     return result

@@ -2,7 +2,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
 import {askText} from '#core/output/prompt/ask.ts'
 import {createOperator} from '#topics/auth/change/change.ts'
-import {applyOperatorFlags, operatorFlags} from '#topics/auth/flags.ts'
+import {algorithmFlag, applyOperatorFlags, operatorFlags} from '#topics/auth/flags.ts'
 import {newKey} from '#topics/auth/jwt/nkeys.ts'
 import {renderOperator, storedOperator} from '#topics/auth/show/render.ts'
 
@@ -15,6 +15,7 @@ export default class AuthOperatorAdd extends NatsCommand {
   static override args = {name: Args.string({description: 'Name of the operator'})}
   static override flags = {
     ...operatorFlags,
+    alg: algorithmFlag('ed25519'),
     'signing-key': Flags.boolean({
       allowNo: true,
       default: true,
@@ -25,11 +26,11 @@ export default class AuthOperatorAdd extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(AuthOperatorAdd)
     const name = args.name ?? (await askText('Name of the operator', 'NAME'))
-    const keys = flags['signing-key'] ? [newKey('operator')] : []
+    const keys = flags['signing-key'] ? [newKey('operator', flags.alg)] : []
     const claims = {signing_keys: keys.map((key) => key.getPublicKey())}
     applyOperatorFlags(claims, flags)
 
-    const operator = await createOperator(this.reporter, name, claims, keys)
+    const operator = await createOperator(this.reporter, name, claims, keys, flags.alg)
 
     this.log(renderOperator(operator))
     this.changes.logOutcomeLast(`Operator ${operator.name} was created`)

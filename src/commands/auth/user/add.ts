@@ -21,7 +21,7 @@ import {
 import {createUser} from '#topics/auth/change/user.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
 import {refuseExisting, writeCredentials} from '#topics/auth/files.ts'
-import {tagFlag, withTags} from '#topics/auth/flags.ts'
+import {algorithmFlag, tagFlag, withTags} from '#topics/auth/flags.ts'
 import {renderUser, storedUser} from '#topics/auth/show/render.ts'
 import {compareCredentials} from '#topics/auth/show/replaced.ts'
 import {accountArg, findRole, operatorFlag} from '#topics/auth/store/select.ts'
@@ -49,6 +49,7 @@ export default class AuthUserAdd extends AccountCommand {
     operator: operatorFlag,
     key: textFlag('ROLE', 'Role of the user: its name, or its public key'),
     ...withDefaultsInHelp(userFlags, {payload: '1MB', data: '-1', subscriptions: '-1'}),
+    alg: algorithmFlag('that of its signer'),
     tags: tagFlag('Tag of the user'),
     credential: textFlag('FILE', 'Write a credentials file'),
     force: forceOverrideFlag('Replace the --credential file'),
@@ -80,6 +81,7 @@ export default class AuthUserAdd extends AccountCommand {
       args.name,
       {...limits, ...withTags([], flags.tags)},
       signingKey?.key,
+      flags.alg,
     )
     if (flags.credential !== undefined) {
       await this.changes.showReplacement(compareCredentials(flags.credential, user))

@@ -1,4 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
+import {toId} from '#core/base/key-ids.ts'
 import {copyDeeply} from '#core/base/objects.ts'
 import {shellLine} from '#core/base/text.ts'
 import {nameProblem} from '#core/connection/context-store/context.ts'
@@ -123,10 +124,10 @@ const toStoredTarget = (user: User): Target => ({
 function findTarget(account: Account, name?: string, revokes = false): Target | undefined {
   if (name === undefined) return undefined
   const users = listUsers(account, ignoreBroken)
-  const user =
-    users.find((one) => one.name === name) ?? users.find((one) => one.claims.sub === name)
+  const key = toId(name)
+  const user = users.find((one) => one.name === name) ?? users.find((one) => one.claims.sub === key)
   if (user) return toStoredTarget(user)
-  if (revokes && kindOfKey(name) === 'user') return {kind: 'key-only', name, key: name}
+  if (revokes && kindOfKey(key) === 'user') return {kind: 'key-only', name: key, key}
 
   const file = userFile(account, name)
   const isDamaged =

@@ -1,6 +1,7 @@
 import {followsGoClient} from '#core/base/compat.ts'
 import {NotFoundError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
+import {toId} from '#core/base/key-ids.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, sequenceArg} from '#core/flags/flags.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
@@ -47,7 +48,7 @@ export default class ServerRequestKick extends NatsCommand {
     const {name, ip, port, authorized_user: user, account} = client
     const who = [
       name,
-      user && `user ${user}`,
+      user && `user ${toId(user)}`,
       account && `account ${account}`,
       `${ip}:${port}`,
     ].filter(Boolean)

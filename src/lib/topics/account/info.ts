@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {type Integer, maxInteger} from '#core/base/integers.ts'
+import {toId} from '#core/base/key-ids.ts'
 import {isSystemUser} from '#core/connection/login/system-user.ts'
 import {
   type Permissions,
@@ -123,7 +124,8 @@ export async function identify(nc: NatsConnection, hasMinimalRequests: boolean) 
   const security = getSecurity(nc)
 
   return {
-    user: user ?? '',
+    /** For a post-quantum nkey, its ID. */
+    user: toId(user ?? ''),
     /** The name of a user who logs in with credentials, if the server reports it. */
     user_name: user_name || undefined,
     account: account ? `${name ?? account} (${account})` : '',

@@ -12,7 +12,14 @@ import {localSubject} from './change/exports.ts'
 import {checkRenaming} from './change/imports.ts'
 import {cleanTag} from './flags.ts'
 import {insertHashes} from './jwt/account-hash.ts'
-import type {ActivationClaims, Claims, Export, Permissions, UserLimits} from './jwt/claims.ts'
+import {
+  type ActivationClaims,
+  type Claims,
+  type Export,
+  getIdentityKey,
+  type Permissions,
+  type UserLimits,
+} from './jwt/claims.ts'
 import {isCurrent, readJwt} from './jwt/jwt.ts'
 import {isSystem} from './store/select.ts'
 import {
@@ -176,7 +183,7 @@ function* checkUser(user: User, warnWithinMs: number): Iterable<Finding> {
 
 /** Checks tags, validity times and the seed. `object` names their owner: `account SHOP`. */
 function* checkClaims(object: string, claims: Claims, warnWithinMs: number): Iterable<Finding> {
-  const {nbf = 0, exp, sub, nats} = claims
+  const {nbf = 0, exp, nats} = claims
   const tags = nats.tags?.filter((tag) => tag !== cleanTag(tag)) ?? []
   if (tags.length > 0) yield warning('tags', object, tags.join(', '))
 
@@ -189,8 +196,9 @@ function* checkClaims(object: string, claims: Claims, warnWithinMs: number): Ite
     yield warning('rejected', object, `not valid yet: becomes valid in ${duration(wait)}`)
   }
 
-  if (hasKey(sub)) yield* checkFileMode(object, keyFile(sub))
-  else yield warning('keys', object, keyFile(sub))
+  const key = getIdentityKey(claims)
+  if (hasKey(key)) yield* checkFileMode(object, keyFile(key))
+  else yield warning('keys', object, keyFile(key))
 }
 
 function* checkFileMode(object: string, file: string): Iterable<Finding> {
@@ -283,10 +291,17 @@ function isAcceptedActivation(
   subject: string,
 ): boolean {
   try {
-    const {claims} = readJwt<ActivationClaims>(token, 'activation token', 'activation')
+    const {claims} = readJwt<ActivationClaims>(
+      token,
+      'activation token',
+      'activation',
+      source.wholeKeys,
+    )
     if (!covers(claims.nats.subject, subject)) return false
     if (revokedUntil({nats: exported}, claims.sub) >= (claims.iat ?? 0)) return false
-    const identity = source.claims.nats.strict_signing_key_usage ? [] : [source.claims.sub]
+    const identity = source.claims.nats.strict_signing_key_usage
+      ? []
+      : [getIdentityKey(source.claims)]
     return isCurrent(claims) && [...identity, ...listUserSigners(source)].includes(claims.iss)
   } catch {
     return false

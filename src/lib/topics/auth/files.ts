@@ -1,6 +1,7 @@
 import {existsSync} from 'node:fs'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {toId} from '#core/base/key-ids.ts'
 import {MASK, mayBeSecret} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
 import {readInputBytes, readInputText} from '#core/message/stdin.ts'
@@ -35,7 +36,7 @@ export const readKey = async (file: string, signal?: AbortSignal): Promise<KeyPa
 
 /** Reads a key that is given as a public key or as a file. */
 export const readPublicKey = async (keyOrFile: string): Promise<KeyPair> =>
-  kindOfKey(keyOrFile) ? extractKey(keyOrFile, 'the key') : readKey(keyOrFile)
+  kindOfKey(toId(keyOrFile)) ? extractKey(keyOrFile, 'the key') : readKey(keyOrFile)
 
 /** Refuses to replace a file, which may be the only copy of a key, without --force. */
 export function refuseExisting(file: string, force = false): void {

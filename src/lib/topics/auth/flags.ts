@@ -1,4 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
+import type {Algorithm} from '#core/base/key-ids.ts'
 import {shownUrl} from '#core/connection/settings/shown-urls.ts'
 import {
   Flags,
@@ -13,6 +14,12 @@ import type {OperatorClaims} from './jwt/claims.ts'
 export const secretsFlag = Flags.boolean({
   summary: 'Show seeds, and JWTs that log in without one, in JSON instead of ***',
 })
+
+export const algorithmFlag = (byDefault: string) =>
+  Flags.option({
+    options: ['ed25519', 'mldsa44', 'mldsa65', 'mldsa87'] as const satisfies Algorithm[],
+    summary: `Algorithm of the new key; mldsa is post-quantum, and needs server 2.15.4 (default: ${byDefault})`,
+  })()
 
 export const sealFlags = {
   output: textFlag('FILE', 'Write to this file instead of stdout'),

@@ -48,7 +48,8 @@ export default class AuthAccountImportsAdd extends AccountCommand {
   async run() {
     const {args, flags} = await this.parse(AuthAccountImportsAdd)
     const token = flags.activation === undefined ? undefined : await readText(flags.activation)
-    const {allowed: tokenImport, importer} = token === undefined ? {} : readActivation(token)
+    const {allowed: tokenImport, importer} =
+      token === undefined ? {} : readActivation(token, this.reporter)
     const {name = tokenImport?.name, subject = tokenImport?.subject} = args
     if (name === undefined || subject === undefined) {
       const missing = name === undefined ? 'name' : 'subject'

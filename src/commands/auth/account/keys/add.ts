@@ -1,4 +1,5 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import type {Algorithm} from '#core/base/key-ids.ts'
 import {Args, examples, Flags, textOrNoneFlag, withGroups} from '#core/flags/flags.ts'
 import {askText} from '#core/output/prompt/ask.ts'
 import {
@@ -8,11 +9,11 @@ import {
   userFlags,
   userGroups,
 } from '#topics/auth/account/user-limits.ts'
-import {changeAccount} from '#topics/auth/change/change.ts'
+import {changeAccount, newSigningKey} from '#topics/auth/change/change.ts'
 import {warnAboutBearer} from '#topics/auth/change/user.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
+import {algorithmFlag} from '#topics/auth/flags.ts'
 import type {Role} from '#topics/auth/jwt/claims.ts'
-import {newKey} from '#topics/auth/jwt/nkeys.ts'
 import {renderRole} from '#topics/auth/show/render.ts'
 import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
 import {type Account, listRoles} from '#topics/auth/store/store.ts'
@@ -38,6 +39,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     unscoped: Flags.boolean({
       summary: 'Like --plain, but print a status line as the Go client does',
     }),
+    alg: algorithmFlag('that of the account'),
     ...userFlags,
   })
 
@@ -48,7 +50,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
         const flag = flags.plain ? '--plain' : '--unscoped'
         throw new UsageError(`${flag}: a key without a role cannot have a name or permissions`)
       }
-      const key = await this.addPlainKey(account)
+      const key = await this.addPlainKey(account, flags.alg)
       this.log(flags.plain ? key : `Added signing key: ${key}`)
       return {key}
     }
@@ -60,7 +62,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
       })
     }
 
-    const key = newKey('account')
+    const key = newSigningKey(account.claims, flags.alg)
     const role: Role = {
       kind: 'user_scope',
       key: key.getPublicKey(),
@@ -87,8 +89,8 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     return role
   }
 
-  private async addPlainKey(account: Account): Promise<string> {
-    const key = newKey('account')
+  private async addPlainKey(account: Account, algorithm?: Algorithm): Promise<string> {
+    const key = newSigningKey(account.claims, algorithm)
     await changeAccount(
       this.reporter,
       account,

@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {changeOperator} from '#topics/auth/change/change.ts'
-import {newKey} from '#topics/auth/jwt/nkeys.ts'
+import {changeOperator, newSigningKey} from '#topics/auth/change/change.ts'
+import {algorithmFlag} from '#topics/auth/flags.ts'
 import {chooseOperator, operatorArg} from '#topics/auth/store/select.ts'
 
 export default class AuthOperatorKeysAdd extends NatsCommand {
@@ -12,11 +12,12 @@ export default class AuthOperatorKeysAdd extends NatsCommand {
   static override aliases = ['auth:operator:keys:new', 'auth:operator:keys:create']
   static override examples = examples('ACME')
   static override args = {name: operatorArg}
+  static override flags = {alg: algorithmFlag('that of the operator')}
 
   async run() {
-    const {args} = await this.parse(AuthOperatorKeysAdd)
+    const {args, flags} = await this.parse(AuthOperatorKeysAdd)
     const operator = await chooseOperator(this.reporter, args.name)
-    const key = newKey('operator')
+    const key = newSigningKey(operator.claims, flags.alg)
     const publicKey = key.getPublicKey()
 
     await changeOperator(

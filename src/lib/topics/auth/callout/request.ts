@@ -1,10 +1,13 @@
 import type {Msg} from '@nats-io/nats-core'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, UsageError} from '#core/base/errors.ts'
+import {toId} from '#core/base/key-ids.ts'
+import {isPostQuantum} from '#core/base/key-text.ts'
 import {textFlag} from '#core/flags/flags.ts'
 import {readKey} from '../files.ts'
 import {readJwt} from '../jwt/jwt.ts'
 import {kindOfKey, requireSeed} from '../jwt/nkeys.ts'
+import {refuseXWing} from '../jwt/post-quantum.ts'
 import {findKey, ignoreBroken, listAccounts, listOperators} from '../store/store.ts'
 import type {CalloutRequest} from './response.ts'
 
@@ -24,6 +27,7 @@ export async function loadXkeys(file: string | undefined): Promise<KeyPair[]> {
 
   const key = await readKey(file)
   if (kindOfKey(key.getPublicKey()) !== 'curve') throw new UsageError('--xkey is not a curve key')
+  if (isPostQuantum(key.getPublicKey())) refuseXWing()
   requireSeed(key, 'decrypt')
   return [key]
 }
@@ -42,11 +46,18 @@ export type OpenedRequest = {
   unseal(response: Uint8Array): string
 }
 
-/** Data that a curve key has encrypted begins with `xkv1`. */
-const isSealed = (data: Uint8Array) => Buffer.from(data.subarray(0, 4)).toString() === 'xkv1'
+/** Encrypted data begins with `xkv1` for X25519, and with `xkv2` for X-Wing. */
+const readPrefix = (data: Uint8Array) => Buffer.from(data.subarray(0, 4)).toString()
+const isSealed = (data: Uint8Array) => readPrefix(data) === 'xkv1'
 
 /** @throws CliError if it cannot be decrypted, or no server has signed it */
 export function openRequest({data, headers}: Msg, xkeys: KeyPair[]): OpenedRequest {
+  if (readPrefix(data) === 'xkv2') {
+    throw new CliError(
+      'it is encrypted with X-Wing, which is not supported: give the callout an X25519 key as its xkey',
+    )
+  }
+
   const serverXkey = headers?.get('Nats-Server-Xkey') ?? ''
   const key = isSealed(data) ? xkeys.find((one) => tryOpen(one, data, serverXkey)) : undefined
   if (isSealed(data) && !key) {
@@ -62,7 +73,7 @@ export function openRequest({data, headers}: Msg, xkeys: KeyPair[]): OpenedReque
   const exp = Number(claims.exp ?? Infinity)
   return {
     request: claims.nats,
-    issuer: claims.sub,
+    issuer: toId(claims.sub),
     expires: exp,
     // Both are rounded down, so they can be equal if the server waits less than a second.
     lifetime: exp === iat ? 1 : exp - iat,
@@ -89,5 +100,5 @@ export const isPlaceholder = (name: string): boolean => name === TOKEN || name =
 export function nameClient({connect_opts: login = {}}: CalloutRequest): string {
   if (typeof login.user === 'string' && login.user !== '') return login.user
   if (login.auth_token) return TOKEN
-  return typeof login.nkey === 'string' && !login.jwt ? login.nkey : NO_USER
+  return typeof login.nkey === 'string' && !login.jwt ? toId(login.nkey) : NO_USER
 }

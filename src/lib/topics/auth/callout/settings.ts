@@ -1,5 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {UsageError} from '#core/base/errors.ts'
+import {algorithmOf} from '#core/base/key-ids.ts'
 import {shellLine} from '#core/base/text.ts'
 import {Flags, type FlagValues, repeatable, textFlag} from '#core/flags/flags.ts'
 import {covers} from '#core/message/subject.ts'
@@ -7,6 +8,7 @@ import type {Problem} from '#core/output/layout/findings.ts'
 import {applyToUser} from '../access/applied.ts'
 import type {AccountClaims, Callout} from '../jwt/claims.ts'
 import {kindOfKey, newKey} from '../jwt/nkeys.ts'
+import {refuseXWing} from '../jwt/post-quantum.ts'
 import {findAccountKey, findUserKey} from '../store/select.ts'
 import {type Account, hasKey, ignoreBroken, listUsers, type User} from '../store/store.ts'
 import {CALLOUT_SUBJECT} from './response.ts'
@@ -66,6 +68,7 @@ function readAccounts({operator}: Account, names: string[]): string[] {
 
 function readXkey(given: string, keys: KeyPair[]): string | undefined {
   if (given === 'none') return undefined
+  if (algorithmOf(given) === 'xwing') refuseXWing()
   if (kindOfKey(given) === 'curve') return given
   if (given !== 'generate') {
     throw new UsageError(

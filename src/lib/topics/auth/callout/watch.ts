@@ -2,6 +2,7 @@ import type {Msg} from '@nats-io/nats-core'
 import type {KeyPair} from '@nats-io/nkeys'
 import {describeError} from '#core/base/errors.ts'
 import {tryJson} from '#core/base/json.ts'
+import {ID_AFTER_TYPE} from '#core/base/key-text.ts'
 import {delay} from '#core/base/timer.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
@@ -36,7 +37,7 @@ const WRONG_KEY_HINT = 'sign with the key of `issuer`, or of the account of the 
 const NO_ENVELOPE_HINT = 'wrap the user JWT in an authorization response'
 const WRONG_AUDIENCE_HINT = '`aud` of the response has to be server_id.id'
 /** Only operator mode names an account by its key. */
-const UNKNOWN_KEY = /No valid account "A[A-Z2-7]{55}"/i
+const UNKNOWN_KEY = new RegExp(`No valid account "A${ID_AFTER_TYPE}"`, 'i')
 
 /** The hint for a reason that contains this text. Server 2.15.4 has changed the words of two. */
 const HINTS: [reason: string, hint: string][] = [

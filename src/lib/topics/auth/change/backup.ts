@@ -1,11 +1,12 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError} from '#core/base/errors.ts'
-import {isObject, type Json, toJson} from '#core/base/json.ts'
+import {isObject, toJson} from '#core/base/json.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
 import type {Type} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'
 import {extractKey, fromBase64, getSeed, seal, unseal} from '../jwt/nkeys.ts'
+import type {WholeKeys} from '../jwt/whole-keys.ts'
 import {storedAccount, storedOperator} from '../show/render.ts'
 import {type Account, findKey, listAccounts, type Operator} from '../store/store.ts'
 import type {WholeOperator} from './change.ts'
@@ -58,7 +59,7 @@ export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): Whol
   const keys: KeyPair[] = []
 
   /** Checks an operator, account or user, and collects its keys. */
-  const readEntity = (entity: unknown, type: Type): {name: string; jwt: string; entity: Json} => {
+  const readEntity = (entity: unknown, type: Type, signers?: WholeKeys) => {
     if (!isObject(entity) || typeof entity.name !== 'string' || typeof entity.token !== 'string') {
       throw new CliError(`${file} is not a backup of an operator`)
     }
@@ -70,15 +71,20 @@ export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): Whol
       }
     }
 
-    return {name, jwt: readJwt(token, `${file}: ${type} ${name}`, type).jwt, entity}
+    const {jwt, wholeKeys} = readJwt(token, `${file}: ${type} ${name}`, type, signers)
+    return {name, jwt, wholeKeys, entity}
   }
 
-  const {name, jwt, entity: operator} = readEntity(parseJsonDocument(file, text), 'operator')
-  const accounts = asList(operator.accounts).map((stored) => {
-    const {name, jwt, entity: account} = readEntity(stored, 'account')
-    return {name, jwt, users: asList(account.users).map((user) => readEntity(user, 'user'))}
+  const operator = readEntity(parseJsonDocument(file, text), 'operator')
+  const accounts = asList(operator.entity.accounts).map((stored) => {
+    const {name, jwt, wholeKeys, entity} = readEntity(stored, 'account', operator.wholeKeys)
+    return {
+      name,
+      jwt,
+      users: asList(entity.users).map((user) => readEntity(user, 'user', wholeKeys)),
+    }
   })
-  return {name, jwt, accounts, keys}
+  return {name: operator.name, jwt: operator.jwt, accounts, keys}
 }
 
 const asList = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])

@@ -2,6 +2,7 @@ import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {type Algorithm, algorithmOf} from '#core/base/key-ids.ts'
 import {copyDeeply} from '#core/base/objects.ts'
 import {quote} from '#core/base/text.ts'
 import {checkName} from '#core/connection/context-store/context.ts'
@@ -15,9 +16,16 @@ import {findUnreachedUsers} from '../access/unreached.ts'
 import {refuseSharedSubjects} from '../account/inserted-names.ts'
 import {checkImportExportLimits, hasJetStream, UNLIMITED} from '../account/limits.ts'
 import {withTags} from '../flags.ts'
-import type {AccountClaims, Claims, OperatorClaims, Type} from '../jwt/claims.ts'
-import {readJwt, signJwt} from '../jwt/jwt.ts'
+import {
+  type AccountClaims,
+  type Claims,
+  getIdentityKey,
+  type OperatorClaims,
+  type Type,
+} from '../jwt/claims.ts'
+import {canSign, readJwt, signJwt} from '../jwt/jwt.ts'
 import {newKey} from '../jwt/nkeys.ts'
+import {collectKeys, type WholeKeys} from '../jwt/whole-keys.ts'
 import {recordEdit} from '../store/lineage.ts'
 import {isSystem} from '../store/select.ts'
 import {
@@ -81,7 +89,7 @@ export function refuseTaken(file: string, type: Type, name: string): void {
 export function changeAndSign<C>(
   saved: Entity<C>,
   change: (claims: Claims<C>) => void,
-  sign: (claims: Claims<C>) => string,
+  sign: (claims: Claims<C>, wholeKeys: WholeKeys) => string,
   {isAccepted = true, keys = []}: {isAccepted?: boolean; keys?: KeyPair[]} = {},
 ): Entity<C> {
   const claims = copyDeeply(saved.claims) as Claims<C>
@@ -90,7 +98,7 @@ export function changeAndSign<C>(
 
   // Earlier releases kept the case of tags, but servers only find them in lower case.
   Object.assign(claims.nats, withTags(claims.nats.tags))
-  const jwt = sign(claims)
+  const jwt = sign(claims, collectKeys(keys, saved))
 
   // First the keys: if saving one fails, the JWT must not trust a key whose seed is lost.
   for (const key of keys) saveKey(key)
@@ -141,18 +149,22 @@ export async function addOperator(
  * Creates an operator with a system account.
  *
  * @param keys its signing keys
+ * @param algorithm of its identity key, and that of the system account
  */
 export async function createOperator(
   reporter: Reporter,
   name: string,
   nats: OperatorClaims & {tags?: string[]},
   keys: KeyPair[] = [],
+  algorithm?: Algorithm,
 ) {
-  const key = newKey('operator')
-  const system = newKey('account')
+  const key = newKey('operator', algorithm)
+  const system = newKey('account', algorithm)
   const sub = key.getPublicKey()
   const system_account = system.getPublicKey()
-  const jwt = signJwt({name, iss: '', sub, nats: {type: 'operator', ...nats, system_account}}, key)
+  const wholeKeys = collectKeys([key, system, ...keys])
+  const claims = {name, iss: '', sub, nats: {type: 'operator' as const, ...nats, system_account}}
+  const jwt = signJwt(claims, key, {wholeKeys})
 
   const account = {
     name: SYSTEM_ACCOUNT,
@@ -164,7 +176,7 @@ export async function createOperator(
   const accounts = [
     {
       name: SYSTEM_ACCOUNT,
-      jwt: signJwt(account, nats.strict_signing_key_usage ? keys[0]! : key),
+      jwt: signJwt(account, nats.strict_signing_key_usage ? keys[0]! : key, {wholeKeys}),
       users: [],
     },
   ]
@@ -199,7 +211,8 @@ export async function changeOperator(
     return changeAndSign(
       saved,
       (claims) => change(claims.nats),
-      (claims) => signJwt(claims, signerAmong([saved.claims.sub], `operator ${saved.name}`)),
+      (claims, wholeKeys) =>
+        signJwt(claims, signerAmong([saved.claims.sub], `operator ${saved.name}`), {wholeKeys}),
       {keys},
     )
   })
@@ -209,12 +222,14 @@ export async function changeOperator(
  * Creates an account.
  *
  * @param signer one of the operator's public keys (default: the first with a stored seed)
+ * @param algorithm of its key (default: that of the signer)
  */
 export async function createAccount(
   operator: Operator,
   name: string,
   claims: Partial<Account['claims']>,
   signer?: string,
+  algorithm?: Algorithm,
 ): Promise<Account> {
   checkName(name, 'account')
   const signers = listAccountSigners(operator)
@@ -226,16 +241,17 @@ export async function createAccount(
   }
 
   const file = accountFile(operator, name)
-  const key = newKey('account')
   return withStoreLock(operator.name, () => {
     refuseTaken(file, 'account', name)
     const signing = signerAmong(
       signer === undefined ? signers : [signer],
       `operator ${operator.name}`,
     )
+    const key = newKey('account', algorithm ?? algorithmOf(signing.getPublicKey()))
     const nats = {type: 'account' as const, ...claims.nats}
-    const keys = [key, ...addSigningKeyIfRequired(operator, nats)]
-    const jwt = signJwt({...claims, name, iss: '', sub: key.getPublicKey(), nats}, signing)
+    const created = {...claims, name, iss: '', sub: key.getPublicKey(), nats}
+    const keys = [key, ...addSigningKeyIfRequired(operator, created)]
+    const jwt = signJwt(created, signing, {wholeKeys: collectKeys(keys)})
     for (const one of keys) saveKey(one)
     writePrivateFile(file, jwt)
     return {name, file, ...readJwt<AccountClaims>(jwt, file), operator}
@@ -263,7 +279,7 @@ export async function changeAccount(
       saved,
       (claims) => {
         change(claims)
-        keys.push(...addSigningKeyIfRequired(operator, claims.nats))
+        keys.push(...addSigningKeyIfRequired(operator, claims))
         checkImportExportLimits(claims.nats, saved)
         checkRoles(saved, {...saved, claims})
         const getsJetStream =
@@ -275,7 +291,7 @@ export async function changeAccount(
           )
         }
       },
-      (claims) => signJwt(claims, findAccountSigner(saved)),
+      (claims, wholeKeys) => signJwt(claims, findAccountSigner({...saved, claims}), {wholeKeys}),
       {isAccepted: isTrusted(saved), keys},
     )
 
@@ -311,7 +327,10 @@ export async function reissueAccount(account: Account, earliest: number): Promis
       throw new CliError(`account ${name} was changed in the store meanwhile`)
     }
 
-    const jwt = signJwt(account.claims, findAccountSigner(account), earliest)
+    const jwt = signJwt(account.claims, findAccountSigner(account), {
+      earliest,
+      wholeKeys: account.wholeKeys,
+    })
     writePrivateFile(account.file, jwt)
     const after = {...account, ...readJwt<AccountClaims>(jwt, account.file)}
     recordEdit(account, after)
@@ -319,11 +338,10 @@ export async function reissueAccount(account: Account, earliest: number): Promis
   })
 }
 
-/** Prefers the key that signed the account before. */
-export function findAccountSigner({claims: {iss}, operator}: Account): KeyPair {
-  const signers = listAccountSigners(operator).toSorted(
-    (a, b) => Number(b === iss) - Number(a === iss),
-  )
+/** Prefers the key that signed the account before, because the servers already trust it. */
+export function findAccountSigner({claims, operator}: Account): KeyPair {
+  const isPreferred = (key: string) => Number(key === claims.iss && canSign(key, claims))
+  const signers = listAccountSigners(operator).toSorted((a, b) => isPreferred(b) - isPreferred(a))
   return signerAmong(signers, `operator ${operator.name}`)
 }
 
@@ -332,9 +350,13 @@ export function findAccountSigner({claims: {iss}, operator}: Account): KeyPair {
  *
  * @returns the new keys to save
  */
-function addSigningKeyIfRequired(operator: Operator, nats: AccountClaims): KeyPair[] {
-  if (!requiresSigningKeys(operator, {nats}) || nats.signing_keys?.length) return []
-  const key = newKey('account')
-  nats.signing_keys = [key.getPublicKey()]
+function addSigningKeyIfRequired(operator: Operator, claims: Account['claims']): KeyPair[] {
+  if (!requiresSigningKeys(operator, claims) || claims.nats.signing_keys?.length) return []
+  const key = newSigningKey(claims)
+  claims.nats.signing_keys = [key.getPublicKey()]
   return [key]
 }
+
+/** @param algorithm default: that of the identity key of the operator or account */
+export const newSigningKey = (owner: Claims, algorithm = algorithmOf(getIdentityKey(owner))) =>
+  newKey(owner.nats.type === 'operator' ? 'operator' : 'account', algorithm)

@@ -12,8 +12,8 @@ import {
   restoreRevocations,
 } from '../access/revocations.ts'
 import {describeDifferences} from '../differences.ts'
-import type {AccountClaims, Claims} from '../jwt/claims.ts'
-import {readJwt, signJwt} from '../jwt/jwt.ts'
+import type {AccountClaims} from '../jwt/claims.ts'
+import {type ReadJwt, readJwt, signJwt} from '../jwt/jwt.ts'
 import {recordEdit} from '../store/lineage.ts'
 import {
   type Account,
@@ -46,7 +46,7 @@ export type PlannedImport = {
   edit?: {before: Account; after: Account}
 }
 
-type Imported = {jwt: string; claims: Claims<object>}
+type Imported = ReadJwt<object>
 
 export function planAccountImport(operator: Operator, imported: Imported): PlannedImport {
   const {name, differences, stored} = matchWithStore(listAccounts(operator), imported, 'account')
@@ -92,7 +92,8 @@ export function planAccountPull(operator: Operator, pulled: Imported): PlannedIm
 
   const claims = copyDeeply(before.claims) as Account['claims']
   restoreRevocations(stored.claims.nats, claims.nats)
-  const signed = readJwt<AccountClaims>(signJwt(claims, findAccountSigner(before)), stored.file)
+  const jwt = signJwt(claims, findAccountSigner(before), {wholeKeys: pulled.wholeKeys})
+  const signed = readJwt<AccountClaims>(jwt, stored.file)
   return {
     ...planAccountImport(operator, signed),
     edit: {before, after: {...stored, ...signed}},

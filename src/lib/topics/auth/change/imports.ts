@@ -1,13 +1,21 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {toId} from '#core/base/key-ids.ts'
 import {quote} from '#core/base/text.ts'
 import {Flags, type FlagValues, textOrNoneFlag} from '#core/flags/flags.ts'
 import {checkSubject, covers, overlap} from '#core/message/subject.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {insertHashes} from '../jwt/account-hash.ts'
 import type {ActivationClaims, Claims, Export, Import} from '../jwt/claims.ts'
-import {readJwt, signJwt} from '../jwt/jwt.ts'
+import {NOT_VERIFIED, signJwt} from '../jwt/jwt.ts'
 import {kindOfKey} from '../jwt/nkeys.ts'
-import {type Account, findPlainSigner, ignoreBroken, listAccounts} from '../store/store.ts'
+import {
+  type Account,
+  findPlainSigner,
+  ignoreBroken,
+  listAccounts,
+  readOutsideJwt,
+} from '../store/store.ts'
 import {kindName, localSubject} from './exports.ts'
 
 /*
@@ -52,9 +60,9 @@ export function findSourceAccount(
   wanted: string,
 ): {key: string; source?: Account} {
   const source = listAccounts(account.operator).find(
-    ({name, claims}) => name === wanted || claims.sub === wanted,
+    ({name, claims}) => name === wanted || claims.sub === toId(wanted),
   )
-  const key = source?.claims.sub ?? wanted
+  const key = source?.claims.sub ?? toId(wanted)
   if (kindOfKey(key) !== 'account') {
     throw new UsageError(
       `--source: ${quote(wanted)} is not an account of operator ${account.operator.name}, and not a public key`,
@@ -151,18 +159,19 @@ export function signActivation(
 }
 
 /** What an activation token allows: the import, and the public key of the importing account. */
-export function readActivation(text: string): {allowed: Import; importer: string} {
-  const {name, iss, sub, nats} = readJwt<ActivationClaims>(
-    text,
-    '--activation',
-    'activation',
-  ).claims
+export function readActivation(
+  text: string,
+  reporter: Reporter,
+): {allowed: Import; importer: string} {
+  const {claims, isVerified} = readOutsideJwt<ActivationClaims>(text, '--activation', 'activation')
+  if (!isVerified) reporter.warn(`--activation: ${NOT_VERIFIED}. The servers check it`)
+  const {name, iss, sub, nats} = claims
   const {subject, kind: type, issuer_account: account = iss} = nats
   return {allowed: {name: name || subject, subject, account, type}, importer: sub}
 }
 
 function checkActivation(text: string, imported: Import, importerKey: string): string {
-  const {jwt, claims} = readJwt<ActivationClaims>(text, '--activation', 'activation')
+  const {jwt, claims} = readOutsideJwt<ActivationClaims>(text, '--activation', 'activation')
   const problem = findActivationProblem(claims, imported, importerKey)
   if (problem) throw new UsageError(`--activation: the token ${problem}`)
   return jwt

@@ -1,6 +1,7 @@
 import {rmSync} from 'node:fs'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '#core/base/errors.ts'
+import {type Algorithm, algorithmOf} from '#core/base/key-ids.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {checkName} from '#core/connection/context-store/context.ts'
 import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
@@ -15,6 +16,7 @@ import {credentials} from '../files.ts'
 import type {UserLimits} from '../jwt/claims.ts'
 import {readJwt, signJwt} from '../jwt/jwt.ts'
 import {newKey} from '../jwt/nkeys.ts'
+import {collectKeys, type WholeKeys} from '../jwt/whole-keys.ts'
 import {
   type Account,
   credsFile,
@@ -46,6 +48,7 @@ export const warnAboutBearer = ({name}: Account, reporter: Reporter): void =>
 /**
  * @param known the account as it was read before the lock; it is read again
  * @param signer the public key to sign with (default: a key of the account without a role)
+ * @param algorithm of its key (default: that of the signer)
  */
 export async function createUser(
   reporter: Reporter,
@@ -53,9 +56,9 @@ export async function createUser(
   name: string,
   nats: UserLimits & {tags?: string[]},
   signer?: string,
+  algorithm?: Algorithm,
 ) {
   checkName(name, 'user')
-  const key = newKey('user')
   return withStoreLock(known.operator.name, () => {
     const account = readAccount(known.operator, known.name) ?? known
     const file = userFile(account, name)
@@ -69,10 +72,12 @@ export async function createUser(
         ? findPlainSigner(account)
         : signerAmong([signer], `account ${account.name}`)
 
+    const key = newKey('user', algorithm ?? algorithmOf(signingPair.getPublicKey()))
     const jwt = signUser(
       {name, iss: '', sub: key.getPublicKey(), nats: {type: 'user', ...nats}},
       account,
       signingPair,
+      {wholeKeys: collectKeys([key])},
     )
     saveKey(key)
     writePrivateFile(file, jwt)
@@ -87,13 +92,13 @@ export async function createUser(
 /**
  * Signs a user, unless it lacks a tag that its role needs, or would get the subjects of others.
  *
- * @param before undefined for a new user
+ * @param options.before undefined for a new user
  */
 function signUser(
   claims: User['claims'],
   account: Account,
   signer: KeyPair,
-  before?: User,
+  {wholeKeys, before}: {wholeKeys: WholeKeys; before?: User},
 ): string {
   const {issuer_account: _, ...nats} = claims.nats
   const {sub} = account.claims
@@ -112,7 +117,7 @@ function signUser(
     )
   }
   const signed = {...claims, nats: iss === sub ? nats : {...nats, issuer_account: sub}}
-  return signJwt(signed, signer, findEarliestIssue(account, claims))
+  return signJwt(signed, signer, {earliest: findEarliestIssue(account, claims), wholeKeys})
 }
 
 /**
@@ -133,7 +138,8 @@ export async function changeUser(
     const changed = changeAndSign(
       saved,
       (claims) => change(claims.nats),
-      (claims) => signUser(claims, account, findUserSigner(saved), saved),
+      (claims, wholeKeys) =>
+        signUser(claims, account, findUserSigner(saved), {wholeKeys, before: saved}),
       {isAccepted: listUserSigners(account).includes(saved.claims.iss) && !isRevoked(saved)},
     )
 
@@ -173,7 +179,10 @@ function findUserSigner(user: User): KeyPair {
 
 /** Creates a JWT with another expiry for a user, without storing it. */
 export const userJwtUntil = (user: User, exp: number) =>
-  signUser({...user.claims, exp}, user.account, findUserSigner(user), user)
+  signUser({...user.claims, exp}, user.account, findUserSigner(user), {
+    wholeKeys: user.wholeKeys,
+    before: user,
+  })
 
 /** Removes a user. Its key is kept, to identify the user later. */
 export const removeUser = (user: Pick<User, 'name' | 'file' | 'account'>): Promise<void> =>

@@ -1,4 +1,5 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {type Algorithm, algorithmOf} from '#core/base/key-ids.ts'
 import {shellLine} from '#core/base/text.ts'
 import {contextExists, readContext} from '#core/connection/context-store/store.ts'
 import {SYSTEM_ACCOUNT} from '../change/change.ts'
@@ -34,6 +35,16 @@ export function refuseSystemAccount(operator: Operator | undefined, name: string
       'choose another name for the account of applications',
     )
   }
+}
+
+/** @throws CliError (8) if the operator exists with another algorithm */
+export function refuseOtherAlgorithm(operator: Operator | undefined, wanted?: Algorithm): void {
+  const existing = operator && algorithmOf(operator.claims.sub)
+  if (!existing || !wanted || existing === wanted) return
+  throw new CliError(`operator ${operator.name} already exists with the algorithm ${existing}`, {
+    exitCode: ExitCode.Conflict,
+    hint: 'leave out --alg, or choose another name',
+  })
 }
 
 /**

@@ -3,6 +3,7 @@
 // configuration file of the server. A login is a user, its credentials file, and a context.
 
 import {existsSync} from 'node:fs'
+import type {Algorithm} from '#core/base/key-ids.ts'
 import {emptyContext} from '#core/connection/context-store/context.ts'
 import {contextExists} from '#core/connection/context-store/store.ts'
 import {updateContext} from '#core/connection/context-store/write.ts'
@@ -46,10 +47,14 @@ export class Setup {
   }
 
   /** Returns the operator as it is stored afterwards, with the key of its system account. */
-  async ensureOperatorAndSystemAccount(name: string, existing?: Operator): Promise<Operator> {
+  async ensureOperatorAndSystemAccount(
+    name: string,
+    existing?: Operator,
+    algorithm?: Algorithm,
+  ): Promise<Operator> {
     const urlClaims = {operator_service_urls: this.urls, account_server_url: this.urls[0]}
     await this.ensure({kind: 'Operator', name}, existing !== undefined, () =>
-      createOperator(this.reporter, name, urlClaims),
+      createOperator(this.reporter, name, urlClaims, [], algorithm),
     )
 
     // A new operator comes with a system account, which is then only listed as created.

@@ -21,9 +21,19 @@ export type Claims<T = unknown> = {
   /** Public key of the operator, account or user. */
   sub: string
   name?: string
-  // `issuer_account` is the account whose signing key is in `iss`.
-  nats: T & {type: Type; version?: number; tags?: string[]; issuer_account?: string}
+  // `issuer_account` is the account whose signing key is in `iss`. `public_key` is a post-quantum
+  // identity key. It differs from `sub` if nsc has given an account a new one.
+  nats: T & {
+    type: Type
+    version?: number
+    tags?: string[]
+    issuer_account?: string
+    public_key?: string
+  }
 }
+
+/** The identity key. An account can get a new one, but keeps its `sub`. */
+export const getIdentityKey = ({sub, nats}: Claims): string => nats.public_key ?? sub
 
 export type Type =
   | 'operator'

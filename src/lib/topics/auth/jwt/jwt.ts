@@ -1,9 +1,13 @@
 import {hash} from 'node:crypto'
 import {fromPublic, type KeyPair} from '@nats-io/nkeys'
-import {CliError} from '#core/base/errors.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
-import type {Claims, Import, Type} from './claims.ts'
+import {isPostQuantumId, nameAlgorithm, toId} from '#core/base/key-ids.ts'
+import {isPostQuantum} from '#core/base/key-text.ts'
+import {verifyMlDsa} from '#core/base/ml-dsa.ts'
+import {type Claims, getIdentityKey, type Import, type Type} from './claims.ts'
 import {kindOfKey} from './nkeys.ts'
+import {convertKeys, separateKeys, type WholeKeys} from './whole-keys.ts'
 
 /** A JWT begins with `eyJ`, which is `{"` in base64. Incomplete ones match too. */
 const JWT = /\beyJ[\w-]*(?:\.[\w-]*)*/
@@ -23,18 +27,32 @@ const KEYS: {[type in Type]: {signer: string[]; subject?: string}} = {
   authorization_response: {signer: ['account']},
 }
 
+/** A JWT that was read. whole-keys.ts explains why `claims` has only the IDs of post-quantum keys. */
+export type ReadJwt<T> = {
+  jwt: string
+  claims: Claims<T>
+  wholeKeys: WholeKeys
+  /** False if the signer is post-quantum, and its whole key is unknown. */
+  isVerified: boolean
+}
+
+export const NOT_VERIFIED =
+  'the signature was not checked, because the store lacks the post-quantum key that made it'
+
 /**
  * Reads the first NATS JWT in a text, of any version, and checks its signature.
  *
  * @param where the name of the text in errors
  * @param type the required type of JWT
+ * @param signers has the whole key of a post-quantum signer, unless the JWT itself has it
  */
 // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: each check relies on the earlier ones
 export function readJwt<T>(
   text: string,
   where: string,
   type?: Type,
-): {jwt: string; claims: Claims<T>} {
+  signers?: Pick<WholeKeys, 'get'>,
+): ReadJwt<T> {
   const fail = (why: string) => new CliError(`${where}: ${why}`)
   const [jwt] = JWT.exec(text) ?? []
   if (jwt === undefined) throw fail('no JWT found')
@@ -51,8 +69,9 @@ export function readJwt<T>(
   if (!isObject(head) || !isObject(claims) || !isObject(claims.nats)) {
     throw fail('it is not a NATS JWT')
   }
-  if (head.alg !== ALGORITHM && head.alg !== 'ed25519') {
-    throw fail(`the JWT is signed by ${JSON.stringify(head.alg)}, not by ${ALGORITHM}`)
+  const algorithm = nameAlgorithm(String(claims.iss)) ?? ALGORITHM
+  if ((head.alg === 'ed25519' ? ALGORITHM : head.alg) !== algorithm) {
+    throw fail(`the JWT is signed by ${JSON.stringify(head.alg)}, not by ${algorithm}`)
   }
   if (Number(claims.nats.version) > VERSION) {
     throw fail(
@@ -76,17 +95,52 @@ export function readJwt<T>(
     throw fail('the JWT is signed with the wrong type of key')
   }
 
-  const signed = isVersion1(claims) ? payload : parts.slice(0, 2).join('.')
+  const {claims: current, wholeKeys} = separateKeys(currentClaims(claims))
+  if (!hasOwnKeys(current, wholeKeys)) throw fail(`the JWT lacks a public key of its ${found}`)
+
+  const key = findIssuerKey(current, wholeKeys, signers)
+  const signed = Buffer.from(isVersion1(claims) ? payload : parts.slice(0, 2).join('.'))
   const signature = Buffer.from(encodedSignature, 'base64url')
-  if (
-    signature.length !== SIGNATURE_BYTES ||
-    !fromPublic(String(claims.iss)).verify(Buffer.from(signed), signature)
-  ) {
+  const hasOwnSigner = found === 'operator' || found === 'authorization_request'
+  if (key === undefined ? hasOwnSigner : !isSignedBy(key, signed, signature)) {
     throw fail('the signature of the JWT is not valid: the JWT was changed or is damaged')
   }
 
-  return {jwt, claims: currentClaims(claims) as Claims<T>}
+  return {jwt, claims: current as Claims<T>, wholeKeys, isVerified: key !== undefined}
 }
+
+/** A signer that is trusted by its ID alone would let JWTs pass that nobody can check. */
+function hasOwnKeys(claims: Claims, wholeKeys: WholeKeys): boolean {
+  const {sub, nats} = claims
+  const identity = getIdentityKey(claims)
+  if (nats.type === 'user') return identity === sub
+  if (nats.type !== 'operator' && nats.type !== 'account') return true
+  if (typeof identity !== 'string' || (nats.type === 'operator' && identity !== sub)) return false
+  return [identity, ...listKeys(claims)].every((id) => !isPostQuantumId(id) || wholeKeys.has(id))
+}
+
+/** The keys in the fields that can have whole ones. */
+function listKeys(claims: Claims): string[] {
+  const keys: string[] = []
+  convertKeys(claims, (key) => {
+    keys.push(key)
+    return key
+  })
+  return keys
+}
+
+/** A server sends its post-quantum key with each request. */
+function findIssuerKey({iss, nats}: Claims, own: WholeKeys, signers?: Pick<WholeKeys, 'get'>) {
+  if (!isPostQuantum(iss)) return iss
+  const serverKey = String((nats as {server_id?: Json}).server_id?.public_key)
+  const isOfServer = serverKey !== iss && toId(serverKey) === iss
+  return isOfServer ? serverKey : (own.get(iss) ?? signers?.get(iss))
+}
+
+const isSignedBy = (key: string, signed: Buffer, signature: Buffer): boolean =>
+  isPostQuantum(key)
+    ? verifyMlDsa(key, signed, signature)
+    : signature.length === SIGNATURE_BYTES && fromPublic(key).verify(signed, signature)
 
 const decodePart = (part: string) => tryJson(Buffer.from(part, 'base64url').toString())
 
@@ -97,23 +151,49 @@ export const readOriginalClaims = (jwt: string) => decodePart(jwt.split('.')[1] 
  * Signs claims, and replaces their `jti`, `iat` and `iss`. Limits above 2^53 stay exact, unlike
  * with the NATS library.
  *
- * @param earliest `iat` is now or this time (seconds since 1970), whichever is later
+ * @param options.earliest `iat` is now or this time (seconds since 1970), whichever is later
+ * @param options.wholeKeys those of all post-quantum keys in the claims
+ * @throws UsageError if servers would not accept this signer for these keys
  */
-export function signJwt<T>({jti: _, ...claims}: Claims<T>, signer: KeyPair, earliest = 0): string {
+export function signJwt<T>(
+  {jti: _, ...claims}: Claims<T>,
+  signer: KeyPair,
+  {earliest = 0, wholeKeys}: {earliest?: number; wholeKeys?: WholeKeys} = {},
+): string {
+  const iss = signer.getPublicKey()
+  if (!canSign(iss, claims)) {
+    throw new UsageError(
+      `the Ed25519 key ${iss} cannot sign for a post-quantum key: servers would reject ${claims.nats.type} ${claims.name}`,
+      'use --alg ed25519 for a new key, or sign with a post-quantum key',
+    )
+  }
+
+  const hasOwnKey = isPostQuantum(claims.sub) && wholeKeys?.has(getIdentityKey(claims))
+  const nats = hasOwnKey ? {...claims.nats, public_key: getIdentityKey(claims)} : claims.nats
+  const whole = convertKeys({...claims, nats}, (id) => wholeKeys?.get(id) ?? id)
   const signed = {
     ...claims,
     iat: Math.max(Math.floor(Date.now() / 1000), earliest),
-    iss: signer.getPublicKey(),
-    nats: {...claims.nats, version: VERSION},
+    iss,
+    nats: {...whole.nats, version: VERSION},
   }
 
   const jti = hash('sha512-256', toJson(signed))
   const encode = (value: object) => Buffer.from(toJson(value)).toString('base64url')
-  const text = `${encode({typ: 'JWT', alg: ALGORITHM})}.${encode({jti, ...signed})}`
+  const text = `${encode({typ: 'JWT', alg: nameAlgorithm(iss) ?? ALGORITHM})}.${encode({jti, ...signed})}`
   const jwt = `${text}.${Buffer.from(signer.sign(Buffer.from(text))).toString('base64url')}`
   if (jwt.length <= MAX_LENGTH) return jwt
   throw new CliError(`the JWT of ${claims.name} would be larger than 1 MiB, which servers reject`)
 }
+
+/**
+ * An Ed25519 key cannot sign an operator, account or user that has an ML-DSA key. Curve keys, which
+ * begin with X, do not count, nor does the importer of an activation token.
+ */
+export const canSign = (signer: string, claims: Claims): boolean =>
+  isPostQuantum(signer) ||
+  claims.nats.type === 'activation' ||
+  ![claims.sub, ...listKeys(claims)].some((key) => isPostQuantum(key) && !key.startsWith('X'))
 
 /** Whether a JWT has become valid and has not expired. Servers reject others. */
 export function isCurrent({nbf = 0, exp}: Claims): boolean {

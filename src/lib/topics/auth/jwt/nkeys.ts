@@ -2,9 +2,12 @@ import {generateKeyPairSync, randomBytes} from 'node:crypto'
 import {fromPublic, fromSeed, type KeyPair, Prefix} from '@nats-io/nkeys'
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
+import {type Algorithm, algorithmOf, isPostQuantumId} from '#core/base/key-ids.ts'
+import {base32, encodeKey, isPostQuantum} from '#core/base/key-text.ts'
+import {encodeSeed, openPostQuantumKey, refuseXWing} from './post-quantum.ts'
 
 // An nkey is a key pair written in base32. Its seed is the secret from which the pair is derived.
-// Curve keys (X25519) encrypt; the other types (Ed25519) sign.
+// Curve keys (X25519) encrypt; the other types (Ed25519 or ML-DSA) sign.
 
 /** The types of keys, as they are named on the command line. */
 export const KEY_KINDS = {
@@ -27,18 +30,18 @@ const KIND_BY_FIRST_LETTER: Record<string, KeyKind> = {
   X: 'curve',
 }
 
-/** The type of a public key; undefined if it is not a valid public key. */
+/** The type of an Ed25519 or X25519 public key, or of an ID; undefined for any other text. */
 export function kindOfKey(key: string): KeyKind | undefined {
   try {
-    fromPublic(key)
+    if (!isPostQuantumId(key)) fromPublic(key)
     return KIND_BY_FIRST_LETTER[key.charAt(0)]
   } catch {
     return undefined
   }
 }
 
-const SEED = /\bS[UANCOX][A-Z2-7]{56}\b/
-const PUBLIC = /\b[UANCOX][A-Z2-7]{55}\b/
+const SEED = /\bS(?:[UANCO](?:PQ[235])?|X(?:PQW)?)[A-Z2-7]{56}\b/
+const PUBLIC = /\b(?:[UANCOX][A-Z2-7]{55}|(?:[UANCO]PQ[235]|XPQW)[A-Z2-7]{56,})\b/
 const SEED_BYTES = 32
 
 export const hasSeed = (text: string): boolean => SEED.test(text)
@@ -57,7 +60,15 @@ export function extractKey(text: string, where: string): KeyPair {
     })
   }
 
+  if (isPostQuantumId(key)) {
+    throw new UsageError(
+      `${where} is only the ID of a post-quantum key`,
+      'give the whole public key, which `nats auth nkey show` prints',
+    )
+  }
+
   try {
+    if (isPostQuantum(key)) return openPostQuantumKey(key)
     return seed ? fromSeed(Buffer.from(seed)) : fromPublic(key)
   } catch {
     throw new CliError(`${where} has a damaged nkey: a character is wrong`)
@@ -66,50 +77,35 @@ export function extractKey(text: string, where: string): KeyPair {
 
 export const getSeed = (pair: KeyPair): string => Buffer.from(pair.getSeed()).toString()
 
-const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'
-
-/** Base32 without padding (RFC 4648). */
-function base32(bytes: Uint8Array): string {
-  let text = ''
-  let bits = 0
-  let value = 0
-
-  for (const byte of bytes) {
-    value = ((value << 8) | byte) & 0xfff
-    for (bits += 8; bits >= 5; bits -= 5) text += ALPHABET[(value >> (bits - 5)) & 31]
-  }
-
-  return bits > 0 ? text + ALPHABET[(value << (5 - bits)) & 31] : text
-}
-
-/** CRC-16/XMODEM. */
-function checksum(bytes: Uint8Array): number {
-  let crc = 0
-  for (const byte of bytes) {
-    crc ^= byte << 8
-    for (let i = 0; i < 8; i++) crc = crc & 0x8000 ? ((crc << 1) ^ 0x1021) & 0xffff : crc << 1
-  }
-  return crc
-}
-
 /** Creates a key from 32 given bytes, which the NATS library cannot do. */
-export function createKeyFromBytes(kind: KeyKind, random: Uint8Array): KeyPair {
+export function createKeyFromBytes(
+  kind: KeyKind,
+  random: Uint8Array,
+  algorithm: Algorithm = 'ed25519',
+): KeyPair {
   const prefix = KEY_KINDS[kind]
+  if (algorithm !== 'ed25519') {
+    return openPostQuantumKey(
+      encodeSeed(base32(Buffer.from([prefix])).charAt(0), algorithm, random),
+    )
+  }
+
   // A seed has five bits each for `S` and for the letter of its type, and ends with a checksum.
   const head = [Prefix.Seed | (prefix >> 5), (prefix & 31) << 3]
-  const bytes = Buffer.from([...head, ...random, 0, 0])
-  bytes.writeUInt16LE(checksum(bytes.subarray(0, -2)), bytes.length - 2)
-  return fromSeed(Buffer.from(base32(bytes)))
+  return fromSeed(Buffer.from(encodeKey(Buffer.from(head), random)))
 }
 
-export function keyFromEntropy(kind: KeyKind, entropy: Uint8Array): KeyPair {
-  if (entropy.length >= SEED_BYTES) return createKeyFromBytes(kind, entropy.subarray(0, SEED_BYTES))
+export function keyFromEntropy(kind: KeyKind, entropy: Uint8Array, algorithm?: Algorithm): KeyPair {
+  if (entropy.length >= SEED_BYTES) {
+    return createKeyFromBytes(kind, entropy.subarray(0, SEED_BYTES), algorithm)
+  }
   throw new UsageError(
     `--entropy: the file has ${entropy.length} bytes, but a key needs ${SEED_BYTES}`,
   )
 }
 
-export const newKey = (kind: KeyKind): KeyPair => createKeyFromBytes(kind, randomBytes(SEED_BYTES))
+export const newKey = (kind: KeyKind, algorithm?: Algorithm): KeyPair =>
+  createKeyFromBytes(kind, randomBytes(SEED_BYTES), algorithm)
 
 /** Four letters take a minute or two, each further letter 32 times as long. */
 const MAX_VANITY_LENGTH = 4
@@ -165,7 +161,7 @@ export async function vanityKey(
 }
 
 /**
- * Signs bytes with Ed25519.
+ * Signs bytes.
  *
  * @returns the signature in base64url
  */
@@ -217,6 +213,7 @@ export function unseal(sealed: Uint8Array, key: KeyPair, sender: KeyPair): Uint8
 }
 
 function requireCurves(key: KeyPair, other: KeyPair): void {
+  if ([key, other].some((one) => algorithmOf(one.getPublicKey()) === 'xwing')) refuseXWing()
   if (!isCurve(key) || !isCurve(other)) {
     throw new UsageError(
       'encryption needs curve keys on both sides',

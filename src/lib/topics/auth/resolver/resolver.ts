@@ -7,9 +7,9 @@ import {IncompleteAnswer, MIN_SILENCE_MS, Requester} from '#core/message/request
 import {fitToModel} from '#core/system-api/conform.ts'
 import {collectAnswers, noSystemAccount, type Servers} from '#core/system-api/servers.ts'
 import type {AccountClaims, Claims} from '../jwt/claims.ts'
-import {readJwt, signJwt} from '../jwt/jwt.ts'
+import {type ReadJwt, signJwt} from '../jwt/jwt.ts'
 import {kindOfKey} from '../jwt/nkeys.ts'
-import {type Account, listAccountSigners, signerAmong} from '../store/store.ts'
+import {type Account, listAccountSigners, readOutsideJwt, signerAmong} from '../store/store.ts'
 
 /*
  * Requests to servers in operator mode over the system account. Servers with the NATS resolver
@@ -119,7 +119,7 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
     await findLatestIssue(audience, claims.sub),
     Number(claims.iat ?? 0),
   )
-  const jwt = signJwt(request as unknown as Claims, signer, earliestIssue)
+  const jwt = signJwt(request as unknown as Claims, signer, {earliest: earliestIssue})
   const responses = await requestFromServers(audience, '$SYS.REQ.CLAIMS.DELETE', jwt)
   if (!responses) throw notStored()
 
@@ -140,9 +140,7 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
   })
 }
 
-export type ResolvedAccount = {
-  jwt: string
-  claims: Claims<AccountClaims>
+export type ResolvedAccount = ReadJwt<AccountClaims> & {
   /** The servers use this version, but none of them stores accounts. */
   isInMemory?: true
 }
@@ -166,7 +164,7 @@ export async function lookUp(audience: Audience, key: string): Promise<VersionOn
   )
   if (!responses) return (await listVersionsInUse(audience, key))[0] ?? 'memory'
   const jwt = responses.find(Boolean)
-  return jwt ? readJwt<AccountClaims>(jwt, `account ${key}`, 'account') : undefined
+  return jwt ? readOutsideJwt<AccountClaims>(jwt, `account ${key}`, 'account') : undefined
 }
 
 /**
@@ -194,7 +192,7 @@ function noneIfDenied(error: Error): string[] {
 
 const toVersions = (jwts: string[], key: string): ResolvedAccount[] =>
   [...new Set(jwts.filter(Boolean))]
-    .map((jwt) => readJwt<AccountClaims>(jwt, `account ${key}`))
+    .map((jwt) => readOutsideJwt<AccountClaims>(jwt, `account ${key}`))
     .sort((a, b) => getIssueTime(b) - getIssueTime(a))
 
 /** The command that saves a version in the store. A memory resolver finds no account by its name. */

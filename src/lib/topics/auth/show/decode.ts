@@ -12,7 +12,8 @@ import type {
   Type,
   UserLimits,
 } from '../jwt/claims.ts'
-import {readJwt, readOriginalClaims} from '../jwt/jwt.ts'
+import {readOriginalClaims} from '../jwt/jwt.ts'
+import {readOutsideJwt} from '../store/store.ts'
 import {findClaimsOrigin, renderHeadline, responseSections, userSections} from './explain.ts'
 import {accountSections, shownTime} from './render.ts'
 import {hideSecrets} from './secrets.ts'
@@ -20,7 +21,7 @@ import {hideSecrets} from './secrets.ts'
 /** The fields of `nats` that the view of each type shows. The rest are "Additional Settings". */
 const SHOWN: {[type in Type]: string[]} = {
   operator: ['operator_service_urls', 'account_server_url', 'system_account', 'signing_keys'],
-  account: ['description', 'limits'],
+  account: ['description', 'limits', 'strict_signing_key_usage'],
   user: [
     'pub',
     'sub',
@@ -36,7 +37,7 @@ const SHOWN: {[type in Type]: string[]} = {
   authorization_request: ['user_nkey'],
   authorization_response: ['error', 'jwt'],
 }
-const ALWAYS_SHOWN = ['type', 'version', 'tags', 'issuer_account']
+const ALWAYS_SHOWN = ['type', 'version', 'tags', 'issuer_account', 'public_key']
 
 /** The other fields of `nats` depend on its type. */
 type AnyClaims = Omit<Claims, 'nats'> & {nats: {[field: string]: unknown}}
@@ -47,9 +48,12 @@ type AnyClaims = Omit<Claims, 'nats'> & {nats: {[field: string]: unknown}}
  * @param where the name of the text in errors
  * @returns the claims as they were signed, and a function that renders them for people
  */
-export function decodeJwt(text: string, where: string): {claims: AnyClaims; render: () => string} {
+export function decodeJwt(
+  text: string,
+  where: string,
+): {claims: AnyClaims; isVerified: boolean; render: () => string} {
   // These claims, which are rendered, are converted to the current version of the format.
-  const {jwt, claims} = readJwt(text, where)
+  const {jwt, claims, isVerified} = readOutsideJwt(text, where)
   const render = () => {
     try {
       return renderClaims(hideSecrets(claims) as Claims)
@@ -62,7 +66,11 @@ export function decodeJwt(text: string, where: string): {claims: AnyClaims; rend
       })
     }
   }
-  return {claims: hideSecrets(readOriginalClaims(jwt)) as AnyClaims, render}
+  return {
+    claims: hideSecrets(readOriginalClaims(jwt)) as AnyClaims,
+    isVerified,
+    render,
+  }
 }
 
 function renderClaims(claims: Claims): string {

@@ -11,7 +11,7 @@ import type {
   Role,
   UserLimits,
 } from '../jwt/claims.ts'
-import {isCurrent, readJwt} from '../jwt/jwt.ts'
+import {isCurrent, type ReadJwt} from '../jwt/jwt.ts'
 import {
   type Account,
   ignoreBroken,
@@ -21,6 +21,7 @@ import {
   listOperators,
   listRoles,
   listUserSigners,
+  readOutsideJwt,
 } from '../store/store.ts'
 import {warnAboutCopies} from '../store/two-stores.ts'
 import {appliedSections, calloutRow, renderAccountClaims, shownTime} from './render.ts'
@@ -71,6 +72,8 @@ type Explanation = {
   name: string
   public_key: string
   signed_by: SignerNames & {public_key: string}
+  /** False if the store lacks the post-quantum key of the signer. */
+  signature_checked: boolean
   valid: boolean
   revoked?: boolean
   permissions?: UserLimits | Claims<UserLimits>['nats']
@@ -123,7 +126,7 @@ export function userSections(user: Claims<UserLimits>): Section[] {
 export function responseSections({error, jwt}: AuthorizationResponseClaims): Section[] {
   if (error || !jwt) return [{title: 'Refused', rows: [['Error', error || 'no reason']]}]
 
-  const {claims} = readJwt<UserLimits>(jwt, 'the user in the response', 'user')
+  const {claims} = readOutsideJwt<UserLimits>(jwt, 'the user in the response', 'user')
   const {signer} = findClaimsOrigin(claims)
   const rows: Row[] = [
     ['User', claims.name || claims.sub],
@@ -141,7 +144,7 @@ export function renderHeadline({name, sub, nats}: Claims): string {
 
 /** Explains the permissions, validity and signer of a JWT, as text and as JSON. */
 export function explainClaims(
-  claims: Claims,
+  {claims, isVerified}: ReadJwt<unknown>,
   reporter: Reporter,
 ): {text: string; result: Explanation} {
   const {signer, account, signedBy, isSignerRemoved, revoked} = findClaimsOrigin(claims)
@@ -159,6 +162,7 @@ export function explainClaims(
     name,
     public_key: sub,
     signed_by: {public_key: iss, ...signer},
+    signature_checked: isVerified,
     valid,
     claims: hideSecrets(claims) as Claims,
   }

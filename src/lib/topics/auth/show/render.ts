@@ -1,10 +1,19 @@
+import {nameAlgorithm} from '#core/base/key-ids.ts'
 import {MASK} from '#core/base/secrets.ts'
 import {dateTime} from '#core/output/human.ts'
 import {type Row, renderRecord, type Section} from '#core/output/layout/record.ts'
 import {type Applied, applyToRole, applyToUser, withRoleLimits} from '../access/applied.ts'
 import {hasJetStream, limitSections} from '../account/limits.ts'
 import {hasPermissions, permissionSections, subjectSections} from '../account/user-limits.ts'
-import type {AccountClaims, Claims, Export, Import, Role, Seconds} from '../jwt/claims.ts'
+import {
+  type AccountClaims,
+  type Claims,
+  type Export,
+  getIdentityKey,
+  type Import,
+  type Role,
+  type Seconds,
+} from '../jwt/claims.ts'
 import {getSeed} from '../jwt/nkeys.ts'
 import {isSystem} from '../store/select.ts'
 import {
@@ -28,6 +37,8 @@ export const shownTime = (seconds: Seconds | undefined): string | undefined =>
 const renderConfiguration = (headline: string, rows: Row[], sections: Section[] = []): string =>
   renderRecord(headline, [{title: 'Configuration', rows}, ...sections])
 
+const algorithmRow = (key: string): Row => ['Algorithm', nameAlgorithm(key) ?? 'Ed25519']
+
 export function renderOperator(operator: Operator): string {
   const {sub, exp, nats} = operator.claims
   const accounts = listAccounts(operator, ignoreBroken)
@@ -35,6 +46,7 @@ export function renderOperator(operator: Operator): string {
   return renderConfiguration(`Operator ${operator.name} (${sub})`, [
     ['Name', operator.name],
     ['Subject', sub],
+    algorithmRow(sub),
     ['Tags', nats.tags],
     ['Service URL(s)', nats.operator_service_urls?.join(', ') || undefined],
     ['Account Server', nats.account_server_url || undefined],
@@ -107,15 +119,20 @@ export function renderAccountClaims(
 
 export function accountSections(
   name: string,
-  {iss, exp, nats}: Claims<AccountClaims>,
+  claims: Claims<AccountClaims>,
   extraRows: Row[] = [],
   userCount?: number,
 ): Section[] {
+  const {sub, iss, exp, nats} = claims
+  const identity = getIdentityKey(claims)
   const count = (items: (Import | Export)[] = [], kind: string) =>
     items.filter(({type}) => type === kind).length
   const rows: Row[] = [
     ['Name', name],
     ['Issuer', iss],
+    ['Identity Key', identity === sub ? undefined : identity],
+    algorithmRow(identity),
+    ['Requires Signing Keys', nats.strict_signing_key_usage || undefined],
     ...extraRows,
     ['Description', nats.description || undefined],
     ['Tags', nats.tags],
@@ -141,6 +158,7 @@ export function renderUser(user: User): string {
   const rows: Row[] = [
     ['Account', `${account.name} (${account.claims.sub})`],
     ['Issuer', iss],
+    algorithmRow(sub),
     ['Scoped', role !== undefined],
     ['Role', role?.role],
     ['Tags', nats.tags],
@@ -167,6 +185,7 @@ export function renderRole({key, role, description, template}: Role, account: Ac
   const rows: Row[] = [
     ['Description', description || undefined],
     ['Key', key],
+    algorithmRow(key),
     ['Role', role],
     ['Locale', template.times_location || undefined],
     ['Bearer Token', template.bearer_token ?? false],
@@ -208,7 +227,7 @@ export function storedAccount(account: Account, options: Options = {}) {
   const users = listUsers(account).map((user) => storedUser(user, options))
   return {
     name: account.name,
-    key: storedKey(account.claims.sub, options),
+    key: storedKey(getIdentityKey(account.claims), options),
     token: account.jwt,
     signingKeys: storedKeys(account.claims.nats.signing_keys, options),
     users: users.length > 0 ? users : null,

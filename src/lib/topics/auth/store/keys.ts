@@ -1,3 +1,4 @@
+import {getIdentityKey} from '../jwt/claims.ts'
 import {listSigningKeys} from './select.ts'
 import {type Account, hasKey, listAccounts, listUsers, type Operator} from './store.ts'
 
@@ -21,7 +22,7 @@ export function listAccountKeys(account: Account): KeyUse[] {
   const owner = `account ${account.name}`
   const {xkey} = account.claims.nats.authorization ?? {}
   return [
-    use(owner, 'identity', account.claims.sub),
+    use(owner, 'identity', getIdentityKey(account.claims)),
     ...listSigningKeys(account).map(({key, role}) =>
       use(owner, role ? `role ${role}` : 'signing', key),
     ),

@@ -2,6 +2,7 @@ import {join} from 'node:path'
 import {NotFoundError, UsageError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {isObject, parseJson, toJson} from '#core/base/json.ts'
+import {toId} from '#core/base/key-ids.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {Args, textFlag} from '#core/flags/flags.ts'
 import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
@@ -72,8 +73,9 @@ export function findOne<T>(
   wanted: string | undefined,
   {noun, names, label, hint}: Search<T>,
 ): T {
+  const name = wanted && toId(wanted)
   // An item that matches by its first name wins over those that match by their second.
-  const matchesByPrecedence = [0, 1].map((at) => items.filter((item) => names(item)[at] === wanted))
+  const matchesByPrecedence = [0, 1].map((at) => items.filter((item) => names(item)[at] === name))
   const candidates =
     wanted === undefined ? items : (matchesByPrecedence.find(({length}) => length > 0) ?? [])
   const [first] = candidates
@@ -88,7 +90,7 @@ export function findOne<T>(
     items.flatMap((item) => names(item)[0] ?? []),
   )
   throw new NotFoundError(
-    wanted === undefined ? `there is no ${noun}` : `${noun} not found: ${quote(wanted)}`,
+    wanted === undefined ? `there is no ${noun}` : `${noun} not found: ${quote(name!)}`,
     suggestion ?? (labels ? `existing: ${labels}` : hint),
   )
 }
@@ -179,12 +181,14 @@ export async function chooseUser(
 
 /** The public key of a user, which need not be in the store if it is given as one. */
 export const findUserKey = (account: Account, user: string): string =>
-  kindOfKey(user) === 'user' ? user : findEntity(listUsers(account), user, 'user').claims.sub
+  kindOfKey(toId(user)) === 'user'
+    ? toId(user)
+    : findEntity(listUsers(account), user, 'user').claims.sub
 
 /** Like `findUserKey`, for an account. */
 export const findAccountKey = (operator: Operator, account: string): string =>
-  kindOfKey(account) === 'account'
-    ? account
+  kindOfKey(toId(account)) === 'account'
+    ? toId(account)
     : findEntity(listAccounts(operator), account, 'account').claims.sub
 
 /** A signing key of an account. Only roles have a template. */

@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '#core/base/errors.ts'
 import {maxOfList} from '#core/base/integers.ts'
+import {isPostQuantum} from '#core/base/key-text.ts'
 import {shellLine} from '#core/base/text.ts'
 import {
   listKeyFolders,
@@ -11,16 +12,16 @@ import {
   locateSeed,
 } from '#core/connection/credential-stores/nsc-folders.ts'
 import {isMissing, readTextIfExists, replaceFile, writePrivateFile} from '#core/os/files.ts'
-import type {
-  AccountClaims,
-  Claims,
-  OperatorClaims,
-  Revocations,
-  Role,
-  Type,
-  UserLimits,
+import {
+  type AccountClaims,
+  getIdentityKey,
+  type OperatorClaims,
+  type Revocations,
+  type Role,
+  type Type,
+  type UserLimits,
 } from '../jwt/claims.ts'
-import {readJwt} from '../jwt/jwt.ts'
+import {type ReadJwt, readJwt} from '../jwt/jwt.ts'
 import {extractKey, getSeed} from '../jwt/nkeys.ts'
 
 /*
@@ -30,10 +31,11 @@ import {extractKey, getSeed} from '../jwt/nkeys.ts'
  *   stores/OPERATOR/accounts/ACCOUNT/ACCOUNT.jwt
  *   stores/OPERATOR/accounts/ACCOUNT/users/USER.jwt
  *   keys/keys/A/BC/ABC….nk                            the seed (private key) of each key
+ *   keys/keys/A/PQ2/QR/APQ2QR….nk                     that of a post-quantum key, by its ID
  *   keys/creds/OPERATOR/ACCOUNT/USER.creds            credentials files
  */
 
-export type Entity<C> = {name: string; file: string; jwt: string; claims: Claims<C>}
+export type Entity<C> = ReadJwt<C> & {name: string; file: string}
 export type Operator = Entity<OperatorClaims>
 export type Account = Entity<AccountClaims> & {operator: Operator}
 export type User = Entity<UserLimits> & {account: Account}
@@ -80,18 +82,32 @@ export const readOperator = (name: string) =>
   readEntity<OperatorClaims>(name, operatorFile(name), 'operator')
 
 export function readAccount(operator: Operator, name: string): Account | undefined {
-  const account = readEntity<AccountClaims>(name, accountFile(operator, name), 'account')
+  const account = readEntity<AccountClaims>(name, accountFile(operator, name), 'account', operator)
   return account && {...account, operator}
 }
 
 export function readUser(account: Account, name: string): User | undefined {
-  const user = readEntity<UserLimits>(name, userFile(account, name), 'user')
+  const user = readEntity<UserLimits>(name, userFile(account, name), 'user', account)
   return user && {...user, account}
 }
 
-function readEntity<C>(name: string, file: string, type: Type): Entity<C> | undefined {
+/** A JWT whose post-quantum signer the parent no longer has is read without a check. */
+function readEntity<C>(name: string, file: string, type: Type, parent?: Entity<unknown>) {
   const text = readTextIfExists(file)
-  return text === undefined ? undefined : {name, file, ...readJwt<C>(text, file, type)}
+  if (text === undefined) return undefined
+  return {name, file, ...readJwt<C>(text, file, type, parent?.wholeKeys)}
+}
+
+/** Like `readJwt`, for a JWT whose post-quantum signer may be anywhere in the store. */
+export const readOutsideJwt = <T>(text: string, where: string, type?: Type): ReadJwt<T> =>
+  readJwt<T>(text, where, type, {get: findWholeKey})
+
+function findWholeKey(id: string): string | undefined {
+  const operators = listOperators(ignoreBroken)
+  const owners = id.startsWith('O')
+    ? operators
+    : operators.flatMap((operator) => listAccounts(operator, ignoreBroken))
+  return owners.find(({wholeKeys}) => wholeKeys.has(id))?.wholeKeys.get(id)
 }
 
 /** Reads the visible entries whose names have `ending`, sorted. `read` gets a name without it. */
@@ -158,11 +174,13 @@ export function signerAmong(publicKeys: string[], owner: string): KeyPair {
   })
 }
 
+/** Ed25519 keys cannot sign all JWTs, and are removed at the end of a migration. */
+const postQuantumFirst = (keys: string[]) =>
+  keys.toSorted((a, b) => Number(isPostQuantum(b)) - Number(isPostQuantum(a)))
+
 /** The public keys of an operator that may sign its accounts. */
-export const listAccountSigners = ({claims: {sub, nats}}: Operator): string[] => [
-  ...(nats.strict_signing_key_usage ? [] : [sub]),
-  ...(nats.signing_keys ?? []),
-]
+export const listAccountSigners = ({claims: {sub, nats}}: Operator): string[] =>
+  postQuantumFirst([...(nats.strict_signing_key_usage ? [] : [sub]), ...(nats.signing_keys ?? [])])
 
 /**
  * Whether the operator still has the key that signed an account; otherwise servers reject the
@@ -172,14 +190,15 @@ export const isTrusted = ({claims, operator}: Account): boolean =>
   listAccountSigners(operator).includes(claims.iss)
 
 /** Whether the identity key of an account may not sign its users. */
-export const requiresSigningKeys = (operator: Operator, {nats}: {nats: AccountClaims}): boolean =>
+export const requiresSigningKeys = (operator: Operator, {nats}: Account['claims']): boolean =>
   Boolean(operator.claims.nats.strict_signing_key_usage || nats.strict_signing_key_usage)
 
 /** The keys that may sign activation tokens, and users without a role. */
-export const listPlainKeys = ({claims: {sub, nats}, operator}: Account): string[] => [
-  ...(requiresSigningKeys(operator, {nats}) ? [] : [sub]),
-  ...(nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [key] : [])),
-]
+export const listPlainKeys = ({claims, operator}: Account): string[] =>
+  postQuantumFirst([
+    ...(requiresSigningKeys(operator, claims) ? [] : [getIdentityKey(claims)]),
+    ...(claims.nats.signing_keys ?? []).flatMap((key) => (typeof key === 'string' ? [key] : [])),
+  ])
 
 /** Returns a key of `listPlainKeys` with its seed, if possible the `preferred` one. */
 export function findPlainSigner(account: Account, preferred?: string): KeyPair {
