@@ -24,6 +24,7 @@ const ASKED: {[file: string]: string} = {
   'lib/topics/apply/follow.ts': 'the user has edited the files, and apply asks before it deletes',
   'lib/topics/backup/plan/existing.ts':
     'the leftover of a restore must go, after its messages are saved',
+  'lib/topics/kv/marker-room.ts': 'the user is deleting these keys',
   'lib/topics/bench/commands/old-form.ts': 'it translates a command line that consumes',
   'lib/core/jetstream/consume/push.ts': 'the user is consuming, and asked for these messages',
 }

@@ -43,7 +43,7 @@ const DELETIONS: [line: string, report: string, preview?: string][] = [
   ['kv purge CONFIG b', 'Purged key CONFIG > b and its history'],
   ['kv purge CONFIG "c.*"', 'Purged 1 revision of keys that match c.*'],
   ['kv compact CONFIG', 'Removed 2 messages of 1 deleted key'],
-  ['kv compact CONFIG --older-than 0s', 'Removed 2 messages of 2 deleted keys'],
+  ['kv compact CONFIG --older-than 0s', 'Removed 3 messages of 3 deleted keys'],
   ['kv del CONFIG', 'Deleted bucket CONFIG with 1 message ('],
   ['object edit REPORTS --ttl 1m', 'deletes older messages, at most 2'],
   ['object del FILES large', 'Removed FILES > large'],

@@ -1,3 +1,4 @@
+import {serverHas} from '#core/base/server-versions.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {accountInfo, type AccountInfo as JetStreamInfo} from '#core/jetstream/api/requirements.ts'
@@ -5,7 +6,7 @@ import {renderRecord} from '#core/output/layout/record.ts'
 import {accountSections, identify, identitySections, listNearLimits} from '#topics/account/info.ts'
 
 const UNKNOWN_USER =
-  'Your user, expiry and permissions are unknown: asking for them needs server 2.10, and the permission to publish to $SYS.REQ.USER.INFO. `nats auth explain FILE.creds` reads them from credentials'
+  'Your user, expiry and permissions are unknown: asking for them needs the permission to publish to $SYS.REQ.USER.INFO. `nats auth explain FILE.creds` reads them from credentials'
 
 export default class AccountInfo extends NatsCommand {
   readonly impact = 'reads'
@@ -29,7 +30,8 @@ export default class AccountInfo extends NatsCommand {
       asked,
     ])
 
-    if (!identity.account) this.notice(UNKNOWN_USER)
+    const isRefused = !identity.account && serverHas(identity.server_version, 'userInfo')
+    if (isRefused) this.notice(UNKNOWN_USER)
     const head = identitySections(identity)
     if ('error' in jetstream) {
       this.log(`${renderRecord('Account Information', head)}\n`)

@@ -15,7 +15,9 @@ const ACCOUNTS = `accounts {\n${['SYS', 'ADMIN', 'APP'].map(account).join('\n')}
 async function ask({nats}: TestServer, user: string) {
   const line = `account info --user ${user} --password p`
   const {stdout, stderr, code} = await nats(line)
-  expect({stderr, code}).toEqual({stderr: '', code: 0})
+  // That user may not ask who it is.
+  const others = user.endsWith('-none') ? stderr.replace(/.*nats auth explain.*\n/, '') : stderr
+  expect({stderr: others, code}).toEqual({stderr: '', code: 0})
   const json = await nats.json(line)
   const text = /System Account: (.*)/.exec(stdout)?.[1]
   expect(json.system_account_measured).toBe(text !== 'not measured')

@@ -17,7 +17,7 @@ await nats.each([
   'kv add NEAR --mirror CONFIG',
 ])
 await until(async () => (await client.api('STREAM.INFO.KV_NEAR')).state.messages === 2)
-await nats("kv purge CONFIG 'old.>' --force")
+await nats("stream purge KV_CONFIG --subject '$KV.CONFIG.old.>' --force")
 
 const isAnsweredByMirror = async () => {
   const {headers} = await client.nc.request('$JS.API.DIRECT.GET.KV_CONFIG.$KV.CONFIG.theme')

@@ -60,8 +60,7 @@ describe.each(['2.10', undefined] as const)('on server %s', async (version) => {
     expect((await nats('kv get BUSY a --raw')).stdout).toBe('other')
 
     await nats.each(['object add FILES'])
-    const upload = nats.start('object put FILES --name a --force')
-    upload.write('x'.repeat(3_000_000))
+    const upload = nats.start('object put FILES --name a --force', {stdin: 'x'.repeat(3_000_000)})
     await expect.poll(async () => (await readState('OBJ_FILES')).messages).toBeGreaterThan(0)
     expect(await nats.shell(putObject('FILES'))).toMatchObject({code: 0})
     upload.end()

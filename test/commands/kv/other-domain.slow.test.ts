@@ -27,7 +27,8 @@ test('kv add --update --source replaces only the sources of this account and dom
   await api('STREAM.UPDATE.KV_ALL', {...config, sources: [inHub, ...config.sources, imported]})
 
   expect(await leaf.nats('kv add ALL --source A --update --dry-run')).toMatchObject({code: 0})
-  const updated = await leaf.nats.json('kv add ALL --source B --update --force')
+  await leaf.nats.each(['kv add ALL --source B --update --force'])
+  const updated = await api('STREAM.INFO.KV_ALL')
   expect(updated.config.sources.map(({name}: {name: string}) => name)).toEqual([
     'KV_CONFIG',
     'KV_B',

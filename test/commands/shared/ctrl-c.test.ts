@@ -82,7 +82,7 @@ describe('a command that runs until it is interrupted', () => {
     `nats sub news --count 100 --dump saved --trigger "echo Ready" && ${RUNS_ON}`,
     `for i in 1 2; do [ $i = 1 ] && nats sub news || ${RUNS_ON}; done`,
     `true | nats sub news >out; ${RUNS_ON}`,
-    `true | nats sub news --trigger 'echo Ready >/dev/tty' >out 2>&1; ${RUNS_ON}`,
+    `(until grep -qs Subscribing out; do sleep 0.01; done; echo Ready) & true | nats sub news >out 2>&1; ${RUNS_ON}`,
     `nats reply ask yes; ${RUNS_ON}`,
     `NATS_COMPAT=go nats reply ask yes; ${RUNS_ON}`,
     `nats bench sub news --no-progress; ${RUNS_ON}`,

@@ -24,7 +24,9 @@ test('jobs that set up and clean up at once all succeed', async () => {
   const entries = Array.from({length: 2000}, (_, i) => `{"key":"tmp.${i}","value":"x"}\n`)
   await app('kv import K', {stdin: entries.join('')})
   await runTogether('kv del K --pattern tmp.> --force')
-  expect((await app.json('stream info KV_K')).state.last_seq).toBe(4000)
+  // Each job writes a marker for all keys that it has listed.
+  expect(await app('kv ls K --names')).toMatchObject({code: 0, stdout: ''})
+  expect((await app.json('stream info KV_K')).state.num_subjects).toBe(2000)
 
   for (const line of ['consumer rm S C', 'stream rm S', 'kv del K', 'object del O']) {
     await runTogether(`${line} --force --ignore-not-found`)
