@@ -59,6 +59,7 @@ const ENTRIES_BY_KIND = {
   'auth account': 'auth account, auth:account ACCOUNT, auth:account:imports:kv source',
   role: 'auth:account:keys key, auth:account:keys:edit role, auth ROLE',
   user: 'auth:user name',
+  task: 'TASK',
   service: 'service',
   instance: 'service id, service --id',
   endpoint: 'endpoint',

@@ -49,6 +49,7 @@ type LiveKind = Exclude<
   | 'server'
   | 'plugin'
   | 'schema'
+  | 'task'
   | 'error'
   | 'operator'
   | 'auth account'

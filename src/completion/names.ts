@@ -21,6 +21,13 @@ const local = {
     const {messageTypes} = await import('#topics/schema/types.ts')
     return messageTypes.map((value) => ({value}))
   },
+  task: async () => {
+    const {TASKS} = await import('#topics/auth/account/tasks.ts')
+    return Object.entries(TASKS).map(([name, {form, summary}]) => ({
+      value: form ? `${name}:` : name,
+      about: summary,
+    }))
+  },
   error: async () => {
     const {readErrorCodes} = await import('#topics/errors/table.ts')
     return readErrorCodes().map(({error_code, description}) => ({

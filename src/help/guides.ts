@@ -127,7 +127,7 @@ export const guideGroups: {[title: string]: Guides} = {
     },
     permissions: {
       page: 'guides/permissions.md',
-      summary: 'Grant the subjects that common roles need',
+      summary: 'Grant the subjects that an application needs',
     },
   },
   Reference: {

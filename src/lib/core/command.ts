@@ -15,7 +15,7 @@ import {
   ExitCode,
   UsageError,
 } from '#core/base/errors.ts'
-import {toJson} from '#core/base/json.ts'
+import {parsePlainJson, toJson} from '#core/base/json.ts'
 import {Changes} from '#core/changes.ts'
 import {Codecs} from '#core/codecs/codecs.ts'
 import {Connections} from '#core/connection/connections.ts'
@@ -47,7 +47,7 @@ import {
   writeStderr,
 } from '#core/output/stdout.ts'
 import {writeNotice} from '#core/output/write-notice.ts'
-import type {RunningProgram} from '#core/program.ts'
+import {type RunningProgram, SHELL_FLAGS} from '#core/program.ts'
 import type {AskedAs, ServerSource, Servers} from '#core/system-api/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
@@ -281,6 +281,20 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     })
     this.globals = this.connections.flags
     usePromptTarget(() => this.connections.target)
+  }
+
+  /** The names of the flags on the command line, without those that `nats shell` puts in front. */
+  protected get flagsWrittenByUser(): string[] {
+    // The shell runs a command in its own process (`session`), or in a child process with this
+    // variable. Programs that the shell starts inherit it, and can run `nats` without those words.
+    const shellWords =
+      this.program?.session?.flags ?? (parsePlainJson(process.env[SHELL_FLAGS] || '[]') as string[])
+    const firstUserWord = shellWords.every((word, at) => this.argv[at] === word)
+      ? shellWords.length
+      : 0
+    return this.tokens.flatMap((token) =>
+      'flag' in token && token.at >= firstUserWord ? token.flag.name : [],
+    )
   }
 
   /** @throws UsageError if the file is `-`, and stdout is needed for JSON */

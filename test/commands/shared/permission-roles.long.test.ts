@@ -1,4 +1,4 @@
-import {readFileSync, writeFileSync} from 'node:fs'
+import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
@@ -6,19 +6,31 @@ import {nats} from '#support/run/cli.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {freePorts, startCluster, startServer, type TestServer} from '#support/servers/server.ts'
 
-const page = readFileSync(new URL('../../../docs/guides/permissions.md', import.meta.url), 'utf8')
-const roles = new Map(
-  [...page.matchAll(/^(\w+) = \{.*?^\}/gms)].map(([text, name]) => [name!, text]),
-)
-const pasted = [...page.matchAll(/^```text\n(.*?)^```/gms)].map(([, text]) => text).join('')
-const users = new Map(
-  [...page.matchAll(/user: (\w+).*\$(\w+)/g)].map(([, user, role]) => [role!, user!]),
-)
-const withAdmin = (text: string) =>
-  text.replace('users: [', 'users: [{user: admin, password: CHANGE_ME}')
-const config = withAdmin(pasted)
-const loginAt = ({port}: TestServer, role: string) =>
-  `nats://${users.get(role) ?? role}:CHANGE_ME@127.0.0.1:${port}`
+const ROLES = {
+  PUBLISHER: '--allow publish:orders.>',
+  WORKER: '--allow consume:ORDERS/PACKER',
+  READER: '--allow read-stream:ORDERS',
+  BUCKET_USER: '--allow write-kv:CONFIG',
+  OBJECT_USER: '--allow write-objects:FILES',
+  MONITORING: '--allow monitor',
+  WATCHER:
+    '--allow subscribe:$JS.ACK.ORDERS.PACKER.> --allow subscribe:$JS.ACK.*.*.ORDERS.PACKER.> --pub-allow $JS.API.CONSUMER.INFO.ORDERS.PACKER',
+}
+
+async function configure(flags = ''): Promise<string> {
+  const users = ['{user: admin, password: CHANGE_ME}']
+  for (const [role, tasks] of Object.entries(ROLES)) {
+    const {stdout} = await nats(`auth permissions ${tasks} --inbox-prefix _INBOX${flags}`)
+    users.push(`{user: ${role}, password: CHANGE_ME, ${stdout}}`)
+  }
+  return `authorization {users: [${users.join('\n')}]}`
+}
+
+let config: string
+beforeAll(async () => {
+  config = await configure()
+})
+const loginAt = ({port}: TestServer, role: string) => `nats://${role}:CHANGE_ME@127.0.0.1:${port}`
 
 // A push consumer stops after 2 MiB without flow control.
 const COUNT = 300
@@ -128,34 +140,6 @@ const STREAMS = {
   OBJ_FILES: {subjects: ['$O.FILES.C.>', '$O.FILES.M.>'], allow_rollup_hdrs: true},
 }
 
-test('nats help permissions shows all roles so that they can be pasted', async () => {
-  expect([...roles.keys()]).toEqual(Object.keys(COMMANDS))
-  const {stdout} = await nats('help permissions')
-  const unindent = (text: string) => text.replace(/^ +/gm, '')
-  for (const role of roles.values()) expect(unindent(stdout)).toContain(unindent(role))
-})
-
-test('the example for nats auth grants the subjects of the worker', async () => {
-  const [example] = /nats auth user add.*?\.creds/s.exec(page)!
-  const script = `nats auth init ACME && ${example}`
-  const {stdout, code} = await nats.shell(script, {cwd})
-  expect(code).toBe(0)
-  for (const subject of roles.get('WORKER')!.match(/(?<=").*(?=")/g)!) {
-    expect(stdout).toContain(subject)
-  }
-})
-
-test.each([...roles])(
-  'the server accepts %s alone, with its line of the users',
-  async (role, text) => {
-    const assignment = pasted
-      .slice(pasted.indexOf('authorization'))
-      .replace(/.*permissions: \$(\w+).*\n/g, (line, name) => (name === role ? line : ''))
-    const server = await startServer({config: `${text}\n${assignment}`})
-    expect((await nats(`-s ${loginAt(server, role)} rtt 1`)).code).toBe(0)
-  },
-)
-
 /** Creates what the roles use, and returns a command of each that needs JetStream. */
 async function prepareRoles(server: TestServer): Promise<[role: string, line: string][]> {
   for (const line of [
@@ -193,7 +177,7 @@ test('the roles work with the longer acknowledgement subjects', async () => {
   await runRoles(server, await prepareRoles(server))
 })
 
-test('the roles work in their own domain, and with the replacements in another', async () => {
+test('the roles work in their own domain, and with --js-domain in another', async () => {
   const [port] = await freePorts(1)
   const hub = await startServer({
     jetstream: true,
@@ -201,10 +185,7 @@ test('the roles work in their own domain, and with the replacements in another',
   })
   await runRoles(hub, await prepareRoles(hub), ' --js-domain hub')
 
-  let replaced = config
-  for (const [, from, to] of page.matchAll(/`(\$\S+)` with `(\$\S+)`/g)) {
-    replaced = replaced.replaceAll(from!, () => to!)
-  }
+  const replaced = await configure(' --js-domain hub')
   const remote = `nats-leaf://admin:CHANGE_ME@127.0.0.1:${port}`
   const leaf = await startServer({config: `${replaced}\nleafnodes {remotes: [{url: "${remote}"}]}`})
   const onHub = (line: string) => nats(`-s ${loginAt(leaf, 'admin')} ${line} --js-domain hub`)

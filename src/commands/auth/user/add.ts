@@ -11,6 +11,7 @@ import {
 import {checkSubject} from '#core/message/subject.ts'
 import {isStdout} from '#core/os/files.ts'
 import {askText, checkWith} from '#core/output/prompt/ask.ts'
+import {expandTasks} from '#topics/auth/account/allow.ts'
 import {
   applyUserFlags,
   hasLimitFlags,
@@ -37,14 +38,15 @@ export default class AuthUserAdd extends AccountCommand {
   static override aliases = ['auth:user:create', 'auth:user:new']
   static override examples = examples(
     'bob SHOP --credential bob.creds --defaults',
-    'stock SHOP --sub-allow stock.get --allow-pub-response',
+    'packer SHOP --allow consume:ORDERS/PACKER --inbox-prefix _INBOX_packer',
+    'stock SHOP --allow serve:stock.get',
     'eve SHOP --pub-allow "orders.>" --sub-allow "_INBOX.>" --connection ws',
   )
   static override args = {
     name: Args.string({required: true, description: 'Name of the user'}),
     account: accountArg,
   }
-  static override commonFlags = ['pub-allow', 'sub-allow', 'credential', 'key', 'defaults']
+  static override commonFlags = ['allow', 'pub-allow', 'sub-allow', 'credential', 'key', 'defaults']
   static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     key: textFlag('ROLE', 'Role of the user: its name, or its public key'),
@@ -59,7 +61,8 @@ export default class AuthUserAdd extends AccountCommand {
   })
 
   async run() {
-    const {args, flags, account} = await this.parseAccount(AuthUserAdd)
+    const {args, flags: given, account} = await this.parseAccount(AuthUserAdd)
+    const {flags, reminder} = expandTasks(given, this.flagsWrittenByUser, this.reporter)
     this.checkOutputFile(flags.credential)
     // A signing key with a template is a role, which sets all limits of its users.
     const signingKey = flags.key === undefined ? undefined : findRole(account, flags.key)
@@ -92,6 +95,7 @@ export default class AuthUserAdd extends AccountCommand {
       this.log(renderUser(user))
       this.changes.logOutcomeLast(`User ${user.name} was created`)
     }
+    if (reminder) this.notice(reminder)
     return storedUser(user)
   }
 }

@@ -2,6 +2,7 @@ import {UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, textFlag, withGroups} from '#core/flags/flags.ts'
 import {isStdout} from '#core/os/files.ts'
+import {expandTasks} from '#topics/auth/account/allow.ts'
 import {
   applyUserFlags,
   clearPermissions,
@@ -22,11 +23,11 @@ export default class AuthUserEdit extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Edit a user'
   static override description =
-    'Settings without a flag are kept. A list of subjects replaces the existing one, with a warning if that allows more; --clear-permissions removes all of them first. New permissions need new credentials, which --credential writes. Old credentials keep their permissions until they are revoked.'
+    'Settings without a flag are kept. A list of subjects replaces the existing one, with a warning if that allows more; --clear-permissions removes all of them first. --allow replaces everything that is allowed, and keeps what is denied. New permissions need new credentials, which --credential writes. Old credentials keep their permissions until they are revoked.'
   static override aliases = ['auth:user:update']
   static override examples = examples('alice SHOP --pub-allow "orders.>" --credential alice.creds')
   static override args = userArgs
-  static override commonFlags = ['pub-allow', 'sub-allow', 'pub-deny', 'sub-deny', 'credential']
+  static override commonFlags = ['allow', 'pub-allow', 'sub-allow', 'pub-deny', 'credential']
   static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     ...userFlags,
@@ -37,7 +38,8 @@ export default class AuthUserEdit extends NatsCommand {
   })
 
   async run() {
-    const {args, flags} = await this.parse(AuthUserEdit)
+    const {args, flags: given} = await this.parse(AuthUserEdit)
+    const {flags, reminder} = expandTasks(given, this.flagsWrittenByUser, this.reporter)
     this.checkOutputFile(flags.credential)
     const user = await chooseUser(this.reporter, args, flags.operator)
     const role = findUserRole(user)
@@ -69,6 +71,7 @@ export default class AuthUserEdit extends NatsCommand {
       this.log(renderUser(changed))
       this.changes.logOutcomeLast(`User ${changed.name} was updated`)
     }
+    if (reminder) this.notice(reminder)
     return storedUser(changed)
   }
 }

@@ -1,9 +1,7 @@
-import {parsePlainJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {SETTINGS} from '#core/connection/settings/table.ts'
 import {globalFlags} from '#core/flags/flags.ts'
-import {SHELL_FLAGS} from '#core/program.ts'
 
 /**
  * The settings by the name of their flag. `key` is the key in a context file, and a setting without
@@ -24,20 +22,6 @@ const OUTPUT_FLAGS = ['json', 'colors', 'trace']
 /** The base of all context commands. */
 export abstract class ContextBaseCommand extends NatsCommand {
   private readonly warnedFlags = new Set<string>()
-
-  /** The names of the flags on the command line, without those that `nats shell` puts in front. */
-  protected get flagsWrittenByUser(): string[] {
-    // The shell runs a command in its own process (`session`), or in a child process with this
-    // variable. Programs that the shell starts inherit it, and can run `nats` without those words.
-    const shellWords =
-      this.program?.session?.flags ?? (parsePlainJson(process.env[SHELL_FLAGS] || '[]') as string[])
-    const firstUserWord = shellWords.every((word, at) => this.argv[at] === word)
-      ? shellWords.length
-      : 0
-    return this.tokens.flatMap((token) =>
-      'flag' in token && token.at >= firstUserWord ? token.flag.name : [],
-    )
-  }
 
   /** Warns of each written connection flag that `isUsed` rejects, once in all calls together. */
   protected warnOfUnusedFlags(isUsed: (flag: string) => unknown = () => false): void {

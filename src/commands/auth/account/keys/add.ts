@@ -2,6 +2,7 @@ import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import type {Algorithm} from '#core/base/key-ids.ts'
 import {Args, examples, Flags, textOrNoneFlag, withGroups} from '#core/flags/flags.ts'
 import {askText} from '#core/output/prompt/ask.ts'
+import {expandTasks} from '#topics/auth/account/allow.ts'
 import {
   applyUserFlags,
   hasLimitFlags,
@@ -29,7 +30,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     'SHOP --plain',
   )
   static override args = {account: accountArg, role: Args.string({description: 'Name of the role'})}
-  static override commonFlags = ['pub-allow', 'sub-allow', 'pub-deny', 'sub-deny', 'description']
+  static override commonFlags = ['allow', 'pub-allow', 'sub-allow', 'pub-deny', 'description']
   static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     description: textOrNoneFlag('TEXT', 'Description of the role'),
@@ -44,7 +45,8 @@ export default class AuthAccountKeysAdd extends AccountCommand {
   })
 
   async run(): Promise<Role | {key: string}> {
-    const {args, flags, account} = await this.parseAccount(AuthAccountKeysAdd)
+    const {args, flags: given, account} = await this.parseAccount(AuthAccountKeysAdd)
+    const {flags, reminder} = expandTasks(given, this.flagsWrittenByUser, this.reporter)
     if (flags.plain || flags.unscoped) {
       if (args.role !== undefined || hasLimitFlags(flags)) {
         const flag = flags.plain ? '--plain' : '--unscoped'
@@ -86,6 +88,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     }
     this.log(renderRole(role, account))
     this.changes.logOutcomeLast(`Role ${role.role} was added to account ${account.name}`)
+    if (reminder) this.notice(reminder)
     return role
   }
 

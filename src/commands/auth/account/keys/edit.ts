@@ -1,5 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {Args, examples, mayBeEmpty, textFlag, withGroups} from '#core/flags/flags.ts'
+import {expandTasks} from '#topics/auth/account/allow.ts'
 import {
   applyUserFlags,
   checkRoleTags,
@@ -20,14 +21,14 @@ export default class AuthAccountKeysEdit extends AccountCommand {
   readonly impact = 'writes'
   static override summary = 'Edit a role'
   static override description =
-    'Settings without a flag are kept, and a list of subjects replaces the existing one. Its users keep their credentials, and get the new permissions after `nats auth account push`.'
+    'Settings without a flag are kept, and a list of subjects replaces the existing one. --allow replaces everything that is allowed, and keeps what is denied. Its users keep their credentials, and get the new permissions after `nats auth account push`.'
   static override aliases = ['auth:account:keys:update']
   static override examples = examples('SHOP service --sub-allow "svc.>" --allow-pub-response')
   static override args = {
     account: accountArg,
     role: Args.string({description: 'Role: its name, or its public key (default: the only one)'}),
   }
-  static override commonFlags = ['pub-allow', 'sub-allow', 'pub-deny', 'sub-deny']
+  static override commonFlags = ['allow', 'pub-allow', 'sub-allow', 'pub-deny', 'sub-deny']
   static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     description: textFlag('TEXT', 'Description of the role', mayBeEmpty),
@@ -36,7 +37,8 @@ export default class AuthAccountKeysEdit extends AccountCommand {
   })
 
   async run(): Promise<Role> {
-    const {args, flags, account} = await this.parseAccount(AuthAccountKeysEdit)
+    const {args, flags: given, account} = await this.parseAccount(AuthAccountKeysEdit)
+    const {flags, reminder} = expandTasks(given, this.flagsWrittenByUser, this.reporter)
     const {key} = findRole(account, args.role)
     const users = listUsers(account).filter(({claims}) => claims.iss === key)
     // The user has asked for the access that --clear-permissions grants, so it gets no warning.
@@ -70,6 +72,7 @@ export default class AuthAccountKeysEdit extends AccountCommand {
     }
     this.log(renderRole(role, changed))
     this.changes.logOutcomeLast(`Role ${role.role} of account ${account.name} was updated`)
+    if (reminder) this.notice(reminder)
     return role
   }
 }

@@ -120,7 +120,10 @@ function compareQueues(before: string[], after: string[]): Effect[] {
 }
 
 function compareReplies({effective: before}: Applied, {effective: after, usesDefaults}: Applied) {
-  if (!after.resp) return []
+  if (!after.resp) {
+    const cannotReply = before.resp && !listAllowed('pub', after).includes('>')
+    return droppedEffects('what is allowed', cannotReply ? ['replies to requests'] : [])
+  }
   const couldPublishAnywhere = listAllowed('pub', before).includes('>') && !before.pub?.deny?.length
   // A negative limit means unlimited, and 0 means the default.
   const toLimit = (value: unknown, byDefault: number) =>

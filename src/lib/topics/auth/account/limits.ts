@@ -351,6 +351,7 @@ function jetStreamRows(limits: JetStreamLimits): Row[] {
 
 /** The flags for permissions, which accounts, users and roles list under one heading. */
 export const PERMISSION_GROUP = [
+  'allow',
   'pub-allow',
   'pub-deny',
   'sub-allow',

@@ -66,6 +66,10 @@ export const clearPermissions = Flags.boolean({
 export const NO_PERMISSIONS: Permissions = {pub: {}, sub: {}, resp: undefined}
 
 export const userFlags = {
+  allow: repeatable(
+    'TASK',
+    'Task of the user, such as read-kv:CONFIG; `nats auth permissions --help` lists them',
+  ),
   ...permissionFlags,
   subscriptions: numberLimit(-1)({summary: 'Maximum subscriptions of each connection'}),
   payload: sizeLimit(-1)({summary: 'Maximum message size'}),
@@ -112,7 +116,7 @@ export const hasLimitFlags = (flags: UserFlags): boolean =>
   Object.keys(userFlags).some((name) => flags[name as keyof UserFlags] !== undefined)
 
 /**
- * Changes the limits whose flags are given.
+ * Changes the limits whose flags are given. `expandTasks` must have turned --allow into the others.
  *
  * @param isRole whether subjects may contain functions such as `{{name()}}`
  */
