@@ -199,7 +199,7 @@ describe('TLS first', () => {
       refused(
         6,
         'it accepted the connection but sent nothing within 500ms \\(--timeout\\)',
-        '.*needs --tlsfirst',
+        '.*needs --tlsfirst; if it has worked before, it may be stuck.*',
       ),
     )
   })

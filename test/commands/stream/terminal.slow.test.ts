@@ -162,7 +162,7 @@ describe('stream add at a terminal', () => {
       ['not a whole number', `\b\b\b10${ENTER}`],
       ['Per Subject Messages Limit', `5${ENTER}`],
       ['Total Stream Size', `1GB${ENTER}`],
-      ['Message TTL', `1m${ENTER}`],
+      ['Maximum Age', `1m${ENTER}`],
       ['Max Message Size', `1KB${ENTER}`],
       ['Duplicate tracking time window', ENTER],
       ['Allow message Roll-ups', `?${ENTER}`],

@@ -133,7 +133,7 @@ export const PAYLOAD_LIMITS_TEXT =
   'the payload limit of the user or the account (`nats auth explain FILE.creds`), or max_payload of the server'
 
 /** The hint for messages that are too large. */
-export const PAYLOAD_HINT = `maximum payload exceeded: raise ${PAYLOAD_LIMITS_TEXT}`
+export const PAYLOAD_HINT = `maximum payload exceeded: store large data with \`nats object put\`, or raise ${PAYLOAD_LIMITS_TEXT}`
 
 /**
  * Part of each hint that asks for another login. `addConnectionFlags` searches for this text, and

@@ -3,6 +3,7 @@
 // can only lengthen `gap`. Reaching a limit is the normal end if any number of replies will do and
 // at least one has arrived. Otherwise it is an error.
 
+import {shellLine} from '#core/base/text.ts'
 import {createInbox, type Msg, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
@@ -326,7 +327,7 @@ function createTooFewRepliesError(
     return new IncompleteAnswer(`no reply on "${subject}" within ${limitText}`, {
       exitCode: ExitCode.Timeout,
       kind: 'no reply',
-      hint: 'raise --timeout to wait longer',
+      hint: `raise --timeout to wait longer, or see who gets the request: ${shellLine`nats trace ${subject}`}`,
     })
   }
 
@@ -336,6 +337,6 @@ function createTooFewRepliesError(
   return new IncompleteAnswer(`${arrived} arrived on "${subject}" within ${limitText}`, {
     exitCode: ExitCode.Partial,
     kind: 'no reply',
-    hint: `raise ${flag} to wait longer`,
+    hint: `raise ${flag} to wait longer${untilEmpty ? '' : ', or accept any number with --replies 0'}`,
   })
 }

@@ -11,9 +11,11 @@ export function explainTimeout(
 ): void {
   const hasEnd = flags.wait !== undefined || flags.expect || flags['terminate-at-end']
   if (!timeout || hasEnd) return
-  reporter.notice(
-    `--timeout is for the connection; to end after ${timeout} without a message, use --wait ${timeout}`,
-  )
+  // --wait exits with 0, so a script that waits for its messages would pass without them.
+  const advice = flags.count
+    ? `to fail after ${timeout} without a message, add --expect ${flags.count}`
+    : `to end after ${timeout} without a message, use --wait ${timeout}`
+  reporter.notice(`--timeout is for the connection; ${advice}`)
 }
 
 /** Which messages count, and when the command ends. */

@@ -77,6 +77,12 @@ const canChooseFlowControl = (options: ConsumerOptions) =>
   isPush(options) && options.ack !== 'flow_control'
 const choices = <T extends string>(...values: T[]) => values.map((value) => ({name: value, value}))
 
+const ACK_POLICIES = [
+  {value: 'explicit', description: 'Acknowledge each message, or it is delivered again'},
+  {value: 'all', description: 'Acknowledging a message also acknowledges all earlier ones'},
+  {value: 'none', description: 'Deliver each message once: it is lost if the client fails'},
+].map((choice) => ({...choice, name: choice.value}))
+
 /**
  * All questions. Each offers as its default the value that the consumer would get without an
  * answer, apart from the details in `askBackoff`. The order is that of the Go client, except for
@@ -105,7 +111,7 @@ const QUESTIONS: Question[] = [
       askChoice(
         'Acknowledgment policy',
         `--${option}`,
-        choices('explicit', 'all', 'none'),
+        ACK_POLICIES,
         isPush(options) ? 'none' : 'explicit',
       ),
   },

@@ -146,7 +146,7 @@ const listQuestions = (connect: Connect): Question[] => [
       return askLimit('Total Stream Size, -1 for no limit', option, SIZE, proposed)
     },
   },
-  {option: 'max-age', ask: (option) => askLimit('Message TTL, -1 for no limit', option, DURATION)},
+  {option: 'max-age', ask: (option) => askLimit('Maximum Age, -1 for no limit', option, DURATION)},
   {
     option: 'max-msg-size',
     ask: (option) => askLimit('Max Message Size, -1 for no limit', option, SIZE),
