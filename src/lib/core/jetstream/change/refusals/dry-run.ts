@@ -1,7 +1,7 @@
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {serverHas} from '#core/base/server-versions.ts'
-import {overlap} from '#core/message/subject.ts'
+import {SubjectIndex} from '#core/message/subject-index.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {
@@ -60,6 +60,8 @@ export class DryRun {
   private readonly accountRoom: AccountRoom | undefined
   /** Created, updated or restored in this dry run. They take the place of those on the server. */
   private readonly plannedStreams = new Map<string, StreamConfig>()
+  /** Also has the earlier versions of a stream that was planned again. */
+  private readonly plannedBySubject = new SubjectIndex<StreamConfig>()
   /**
    * The streams whose consumers are known. A new stream is added at once, and an existing one when
    * its consumers are first needed. Simulated changes of consumers are applied to these entries.
@@ -245,6 +247,7 @@ export class DryRun {
     const isNew = !before
     this.accountRoom?.take(config, isNew, size)
     this.plannedStreams.set(config.name, config)
+    for (const subject of listStoredSubjects(config)) this.plannedBySubject.add(subject, config)
     const consumers = isNew ? new Map() : this.streamsWithConsumers.get(config.name)?.consumers
     if (consumers) this.streamsWithConsumers.set(config.name, {config, consumers})
   }
@@ -258,8 +261,8 @@ export class DryRun {
           this.api.reporter,
         )
       : []
-    const planned = [...this.plannedStreams.values()].filter((config) =>
-      listStoredSubjects(config).some((one) => overlap(one, subject)),
+    const planned = [...this.plannedBySubject.overlapping(subject)].filter(
+      (config) => this.plannedStreams.get(config.name) === config,
     )
     return [
       ...(existing ?? []).filter(

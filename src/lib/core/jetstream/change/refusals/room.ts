@@ -1,5 +1,6 @@
 import {bytes, counted} from '#core/output/human.ts'
 import {
+  type ConfigForLimits,
   findStorageKind,
   findStorageLimit,
   findTierOrAccount,
@@ -24,6 +25,12 @@ export type RestoredSize = {
 
 export const NOTHING_RESTORED: RestoredSize = {reserved: 0, stored: 0}
 
+/** A stream, and the bytes that it will store if it is restored. */
+type CountedStream = {config: StreamConfig; restoredBytes: number}
+
+/** Streams with the same storage and replicas. They reserve as much as one with their total size. */
+type Total = ConfigForLimits & {max_bytes: number; count: number; restoredBytes: number}
+
 /** Whether the streams of an account must be known to tell whether another one fits. */
 const isLimited = (account: AccountInfo): boolean =>
   [account, ...listTiers(account).map(([, tier]) => tier)].some(
@@ -40,15 +47,15 @@ const isLimited = (account: AccountInfo): boolean =>
 export class AccountRoom {
   private readonly account: AccountInfo
   private readonly version: string
-  private readonly streams: Map<string, StreamConfig>
-  /** The bytes that each stream passed to `take` will store; 0 unless it is restored. */
-  private readonly restoredBytes = new Map<StreamConfig, number>()
+  private readonly streams = new Map<string, CountedStream>()
+  /** By storage and replicas. Adding up all streams for each one would take quadratic time. */
+  private readonly totals = new Map<string, Total>()
 
   /** @param streams those of the account, if it `isLimited` */
   constructor(account: AccountInfo, version: string, streams: {config: StreamConfig}[]) {
     this.account = account
     this.version = version
-    this.streams = new Map(streams.map(({config}) => [config.name, config]))
+    for (const {config} of streams) this.hold({config, restoredBytes: 0})
   }
 
   static async read(api: JetStreamApi, version: string): Promise<AccountRoom> {
@@ -62,6 +69,8 @@ export class AccountRoom {
   }
 
   release(name: string): void {
+    const stream = this.streams.get(name)
+    if (stream) this.addToTotal(stream, -1)
     this.streams.delete(name)
   }
 
@@ -71,30 +80,55 @@ export class AccountRoom {
    * @throws ApiError if it does not fit
    */
   take(config: StreamConfig, isNew: boolean, size = NOTHING_RESTORED): void {
+    // The prompts of `stream add` pass the same new stream after each answer. Its earlier version
+    // must not look like an existing stream to `findReservable`.
+    const before = isNew ? undefined : this.streams.get(config.name)
+    this.release(config.name)
+    let held = before
+    try {
+      this.checkCount(config, isNew)
+      this.checkSettings(config)
+      // Servers count one byte for a new stream without a size limit, so a full account refuses it.
+      const reserved = Math.max(size.reserved, isNew ? 1 : 0)
+      this.checkBytes(config, before?.config, {...size, reserved})
+      held = {config, restoredBytes: size.stored}
+    } finally {
+      if (held) this.hold(held)
+    }
+  }
+
+  private hold(stream: CountedStream): void {
+    this.streams.set(stream.config.name, stream)
+    this.addToTotal(stream, 1)
+  }
+
+  private addToTotal({config, restoredBytes}: CountedStream, sign: 1 | -1): void {
+    const {storage, num_replicas} = config
+    const empty = {name: '', storage, num_replicas, max_bytes: 0, count: 0, restoredBytes: 0}
+    const total = this.totals.getOrInsert(`${storage} ${num_replicas}`, empty)
+    total.count += sign
+    total.max_bytes += sign * Math.max(0, Number(config.max_bytes ?? 0))
+    total.restoredBytes += sign * restoredBytes
+  }
+
+  private listTotalsOfTier(config: StreamConfig): Total[] {
     const tier = findTierOrAccount(this.account, config)
+    return [...this.totals.values()].filter(
+      (total) => findTierOrAccount(this.account, total) === tier,
+    )
+  }
+
+  private checkCount(config: StreamConfig, isNew: boolean): void {
     if (lacksTier(this.account, config)) {
       throw toRefusal(ErrorCode.NoLimits, 'no JetStream default or applicable tiered limit present')
     }
 
-    const others = [...this.streams.values()].filter(
-      (other) => other.name !== config.name && findTierOrAccount(this.account, other) === tier,
-    )
+    const otherCount = this.listTotalsOfTier(config).reduce((sum, {count}) => sum + count, 0)
     const {max_streams: maxStreams = 0} = this.findLimits(config)
-    if (isNew && exceeds(others.length + 1, maxStreams)) {
+    if (isNew && exceeds(otherCount + 1, maxStreams)) {
       const hint = `the account allows ${counted(maxStreams, 'stream')}: delete a stream or bucket`
       throw toRefusal(ErrorCode.MaximumStreamsLimit, 'maximum number of streams reached', hint)
     }
-
-    // The prompts of `stream add` pass the same new stream after each answer. Its earlier version
-    // must not look like an existing stream to `findReservable`.
-    if (isNew) this.release(config.name)
-    this.checkSettings(config)
-    const kind = findStorageKind(config)
-    const alike = others.filter((other) => findStorageKind(other) === kind)
-    // Servers count one byte for a new stream without a size limit, so a full account refuses it.
-    this.checkBytes(config, alike, {...size, reserved: Math.max(size.reserved, isNew ? 1 : 0)})
-    this.streams.set(config.name, config)
-    this.restoredBytes.set(config, size.stored)
   }
 
   private checkSettings(config: StreamConfig): void {
@@ -116,9 +150,9 @@ export class AccountRoom {
     }
   }
 
-  /** @param others the streams of the same tier and storage */
-  private checkBytes(config: StreamConfig, others: StreamConfig[], size: RestoredSize): void {
+  private checkBytes(config: StreamConfig, before: StreamConfig | undefined, size: RestoredSize) {
     const kind = findStorageKind(config)
+    const others = this.listTotalsOfTier(config).filter((total) => findStorageKind(total) === kind)
     const limit = findStorageLimit(this.account, config)
     const each = exceeds(config.num_replicas, 1) ? ' for each replica' : ''
     const refuse = (needed: number, free: number, scope = '') =>
@@ -132,14 +166,13 @@ export class AccountRoom {
 
     // The size limit must fit beside those of the other streams.
     const needed = Math.max(Number(config.max_bytes ?? 0), size.reserved)
-    const reservable = findReservable(this.account, this.version, config, [
-      ...this.streams.values(),
-    ])
+    const streams = before ? [...others, before] : others
+    const reservable = findReservable(this.account, this.version, config, streams)
     if (needed > reservable) throw refuse(needed, reservable, each)
     if (size.stored === 0) return
 
     // The restored messages must fit beside the stored ones, and those of earlier restores.
-    const restored = others.reduce((sum, one) => sum + (this.restoredBytes.get(one) ?? 0), 0)
+    const restored = others.reduce((sum, {restoredBytes}) => sum + restoredBytes, 0)
     const unused = findUnusedBytes(this.account, config) - restored
     if (size.stored > unused) throw refuse(size.stored, unused)
   }
