@@ -1,5 +1,6 @@
 import {existsSync} from 'node:fs'
 import {join} from 'node:path'
+import {COMMON_COMMANDS} from '#core/base/common-commands.ts'
 import {NotFoundError} from '#core/base/errors.ts'
 import {didYouMean, expandExamples} from '#core/base/flag-words.ts'
 import {quote} from '#core/base/text.ts'
@@ -8,7 +9,20 @@ import {Args, examples, Flags, force, textFlag} from '#core/flags/flags.ts'
 import {makeFolder, readTextIfExists} from '#core/os/files.ts'
 import {writeReport} from '#core/os/output-file.ts'
 import {counted} from '#core/output/human.ts'
+import {wrap} from '#core/output/layout/wrap.ts'
+import {columns} from '#core/output/terminal.ts'
 import type {Topic} from '#core/program.ts'
+
+/** A node with an id, such as `kv:put`, is a command. */
+const listCommandIds = ({id, hidden, children}: Topic): string[] => [
+  ...(id && !hidden ? [id] : []),
+  ...Object.values(children).flatMap(listCommandIds),
+]
+
+function listCommonFirst(name: string, topic: Topic): string[] {
+  const common = (COMMON_COMMANDS[name] ?? []).map((command) => topic.children[command]!)
+  return [...new Set([...common, topic].flatMap(listCommandIds))]
+}
 
 export default class Cheat extends NatsCommand {
   readonly impact = 'reads'
@@ -29,11 +43,6 @@ export default class Cheat extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(Cheat)
     const {commands, readFile} = this.wholeProgram
-    // A node with an id, such as `kv:put`, is a command.
-    const listCommandIds = ({id, hidden, children}: Topic): string[] => [
-      ...(id && !hidden ? [id] : []),
-      ...Object.values(children).flatMap(listCommandIds),
-    ]
 
     const renderSheet = (ids: string[]) =>
       ids
@@ -43,7 +52,7 @@ export default class Cheat extends NatsCommand {
 
     const idsByTopic = new Map(
       Object.entries(commands.children)
-        .map(([name, topic]) => [name, listCommandIds(topic)] as const)
+        .map(([name, topic]) => [name, listCommonFirst(name, topic)] as const)
         .filter(([, ids]) => ids.length > 0),
     )
     const topics = [...idsByTopic.keys()]
@@ -71,9 +80,14 @@ export default class Cheat extends NatsCommand {
       return {folder: flags.save, topics}
     }
 
-    if (args.topic === undefined || flags.list) {
+    if (flags.list) {
       this.log(topics.join('\n'))
-      if (!flags.list) this.log('\nShow the examples of a topic: nats cheat TOPIC')
+      return {topics}
+    }
+
+    if (args.topic === undefined) {
+      this.log(wrap(topics.join(', '), columns()).join('\n'))
+      this.log('\nShow the examples of a topic: nats cheat TOPIC')
       return {topics}
     }
 

@@ -1,3 +1,4 @@
+import {COMMON_COMMANDS} from '#core/base/common-commands.ts'
 import {toTypedCommand} from '#core/base/flag-words.ts'
 import {wrap} from '#core/output/layout/wrap.ts'
 import type {Text} from '#core/output/sanitize.ts'
@@ -58,14 +59,6 @@ const GROUPS = {
     'completion',
     'plugins',
   ],
-}
-
-/** The commands that -h describes, for topics that have too many for one screen. */
-const COMMON_COMMANDS: Record<string, string[]> = {
-  stream: ['add', 'ls', 'info', 'edit', 'view', 'cat', 'get', 'report', 'purge', 'rm'],
-  consumer: ['add', 'ls', 'info', 'edit', 'next', 'watch', 'report', 'pause', 'resume', 'rm'],
-  kv: ['add', 'ls', 'info', 'put', 'get', 'create', 'update', 'del', 'history', 'watch'],
-  server: ['run', 'exec', 'list', 'info', 'ping', 'doctor', 'report', 'check', 'watch'],
 }
 
 /**

@@ -8,7 +8,21 @@ test('lists the topics', async () => {
   const {topics} = await nats.json('cheat')
   expect(topics).toEqual(expect.arrayContaining(['kv', 'publish', 'stream']))
   expect((await nats('cheat --list')).stdout).toBe(`${topics.join('\n')}\n`)
-  expect((await nats('cheat')).stdout).toContain(`${topics.join('\n')}\n\nShow the examples`)
+
+  const {stdout} = await nats('cheat')
+  expect(stdout.split('\n\n')[0]!.split(/,\s/)).toEqual(topics)
+  expect(stdout.split('\n').length).toBeLessThan(10)
+})
+
+test('shows common commands first, and each command once', async () => {
+  const {stdout} = await nats('cheat stream')
+  const commands = stdout
+    .matchAll(/^# .*\nnats stream ((?:cluster )?\S+)/gm)
+    .map(([, name]) => name)
+    .toArray()
+  expect(commands.slice(0, 3)).toEqual(['add', 'ls', 'info'])
+  expect(commands).toEqual([...new Set(commands)])
+  expect(commands).toContain('cluster step-down')
 })
 
 test('shows the examples of a topic or alias', async () => {
