@@ -29,8 +29,8 @@ const PATCHES = {
   // Only gauges and counters are used. The others need parts of Bun that the executable lacks.
   prometheus: [
     [
-      /^\.\/lib\/(cluster|defaultMetrics|histogram|pushgateway|summary)$/,
-      /prom-client/,
+      /^\.\/lib\/(cluster|defaultMetrics|histogram|pushgateway|summary|worker)$/,
+      /@prometheus-io[\\/]client/,
       'unused.cjs',
     ],
   ],

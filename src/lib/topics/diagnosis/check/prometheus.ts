@@ -1,4 +1,4 @@
-import {Counter, Gauge, Registry} from 'prom-client'
+import {Counter, Gauge, Registry} from '@prometheus-io/client'
 import type {Integer} from '#core/base/integers.ts'
 import {formatStatus, NAMESPACE} from './render.ts'
 import {type CheckResult, CODES, findWorstLevel} from './run.ts'
