@@ -102,6 +102,7 @@ export default defineConfig({
   test: {
     projects: process.platform === 'win32' ? [project('quick', WINDOWS)] : PROJECTS,
     globalSetup: [
+      'test/support/build.ts',
       'test/support/left-out.ts',
       'test/support/servers/global-setup.ts',
       'test/support/global-setup.ts',

@@ -27,8 +27,16 @@ describe.each([undefined, '2.9'] as const)('on server %s', async (version) => {
     ['stream add C --mirror ORDERS --defaults', '--max-msgs 9', {mirror: {name: 'ORDERS'}}],
     ['stream add D --subjects d --retention work', '--subjects e', {retention: 'workqueue'}],
     ['consumer add ORDERS A --pull --max-deliver 9', '--wait 5s', {max_deliver: 9}],
-    ['consumer add ORDERS B --pull --deliver new --defaults', '--max-pending 9', {}],
-    ['consumer add ORDERS C --target c --deliver 2 --ack all', '--description new', {}],
+    [
+      'consumer add ORDERS B --pull --deliver new --defaults',
+      '--max-pending 9',
+      {deliver_policy: 'new'},
+    ],
+    [
+      'consumer add ORDERS C --target c --deliver 2 --ack all',
+      '--description new',
+      {opt_start_seq: 2, ack_policy: 'all'},
+    ],
     ['consumer add ORDERS D --pull --backoff linear', '--description new', {max_deliver: 11}],
     ['kv add A --history 5 --storage memory', '--ttl 1h', {max_msgs_per_subject: 5}],
     ['kv add B --mirror ORIGIN', '--history 2', {max_age: 3600e9}],

@@ -3,9 +3,9 @@
 // can only lengthen `gap`. Reaching a limit is the normal end if any number of replies will do and
 // at least one has arrived. Otherwise it is an error.
 
-import {shellLine} from '#core/base/text.ts'
 import {createInbox, type Msg, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
 import {delay} from '#core/base/timer.ts'
 import {RECONNECT_HINT, waitForConnection} from '#core/connection/flush.ts'
 import type {Setting} from '#core/connection/settings/settings.ts'
