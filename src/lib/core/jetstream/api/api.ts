@@ -69,6 +69,8 @@ export type FailedRequest = {
   isMessage?: boolean
   /** The hint that the error had at first. */
   hint?: string
+  /** The hint of a dry run that has refused it; undefined if the server has. */
+  dryRunHint?: string
 }
 const failedRequests = new WeakMap<CliError, FailedRequest>()
 

@@ -160,7 +160,9 @@ async function explainRequest(error: CliError, request: FailedRequest, command: 
   const action = change?.action ?? (kind === 'CONSUMER' ? 'consumer' : verb.toLowerCase())
   const description = error instanceof ApiError ? error.description : ''
   const failure = {api, command, subject, action, payload, stream, consumer, description}
-  if (error instanceof ApiError) return explainRefusal(error, failure)
+  if (error instanceof ApiError) {
+    return explainRefusal(error, {...failure, dryRunHint: request.dryRunHint})
+  }
 
   if (error instanceof AckTimeoutError) {
     error.hint = (await explainMissingAck(api, subject)) ?? error.hint

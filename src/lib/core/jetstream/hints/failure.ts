@@ -19,6 +19,8 @@ export type RequestFailure = {
   consumer: string
   /** The server's description of the error; empty without a response. */
   description: string
+  /** The hint of a dry run that has refused it; undefined if the server has. */
+  dryRunHint?: string
 }
 
 /** How long a request for a hint may delay the error. */

@@ -225,6 +225,9 @@ function explainFullStorage(
     return suggestWithoutSize(failure, {lacksStorage: true, mayLowerLimit: false})
   }
 
+  // A dry run knows only the limits of the account, and also counts the streams that it plans.
+  if (failure.dryRunHint) return failure.dryRunHint
+
   const flag = Number(config.max_bytes) > 0 && findFlag(failure, 'max_bytes')
   const lowerAnyLimit = isBenchmark(failure.command)
     ? undefined

@@ -202,7 +202,8 @@ export class DryRun {
   ) {
     const checking = check().catch((error) => {
       const isSimulated = error instanceof ApiError && !findFailedRequest(error)
-      throw isSimulated ? withRequest(error, {api: this.api, change, payload}) : error
+      if (!isSimulated) throw error
+      throw withRequest(error, {api: this.api, change, payload, dryRunHint: error.hint})
     })
     return withErrorPrefix(`${title} would be refused`, checking)
   }
