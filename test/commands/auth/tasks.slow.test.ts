@@ -297,3 +297,33 @@ describe.each(['2.10', 'newest'] as const)('on server %s', async (version) => {
     })
   })
 })
+
+describe.each(['2.10', 'newest'] as const)('in a domain of server %s', async (version) => {
+  const flags = '--js-domain hub --inbox-prefix _INBOX_eu'
+  const {stdout: permissions} = await nats(`auth permissions --allow write-kv:CONFIG/eu.> ${flags}`)
+  const config = `jetstream {domain: hub}
+    authorization {users: [{user: admin, password: p}, {user: eu, password: p\n${permissions}}]}`
+  const server = await startServer({version, jetstream: true, config})
+  const as = (user: string) => nats.on(() => server.url.replace('//', `//${user}:p@`))
+  await as('admin').each([
+    'kv add CONFIG --history 5',
+    'kv put CONFIG eu.a a',
+    'kv put CONFIG us.a a',
+    'stream add ORDERS --subjects orders --defaults',
+    'consumer add ORDERS PACKER --pull --defaults',
+  ])
+
+  // A refusal that is not recognized would wait for the timeout.
+  test.each([
+    ['kv put CONFIG eu.b b', 0],
+    ['kv get CONFIG eu.a', 0],
+    ['kv history CONFIG eu.a', 4],
+    ['kv put CONFIG us.a b', 4],
+    ['kv get CONFIG us.a', 4],
+    ['stream info ORDERS', 4],
+    ['consumer next ORDERS PACKER', 4],
+  ])('%s exits with %i', async (line, expected) => {
+    const {code, stderr} = await as('eu')(`${line} ${flags} --timeout 1h`)
+    expect(code, stderr).toBe(expected)
+  })
+})

@@ -335,7 +335,7 @@ export function noteAnswer(connection: NatsConnection): void {
 /** A refused publication to this subject causes no warning, and fails no flush. */
 export function expectRefusal(connection: NatsConnection, subject: string): void {
   const {protocol} = connection as Connection
-  protocol.refusals.expectedSubjects.add(subject)
+  protocol.refusals.expect(subject)
 }
 
 /**

@@ -1,14 +1,32 @@
 // The server reports a missing permission with an -ERR that names only the subject: a refusal. If
 // nats.js finds a request or subscription with that subject, that one fails. Otherwise the next
 // `Connection.flush` throws the refusal, unless its subject is expected to be refused.
-import type {PermissionViolationError, ProtocolHandler} from '@nats-io/nats-core/internal'
+import type {Msg, PermissionViolationError, ProtocolHandler} from '@nats-io/nats-core/internal'
+
+/** The servers of a domain remove its prefix from a subject before they check it, and name it so. */
+const withoutDomain = (subject: string): string =>
+  subject.replace(/^\$JS\.[^.]+\.API\./, '$JS.API.').replace(/^\$JS\.API\.(?=\$KV\.)/, '')
+
+/** Whether a refusal is for a message that was sent to `subject`. */
+export const isRefusalOf = (refusal: {subject: string}, subject: string | undefined): boolean =>
+  subject !== undefined && [subject, withoutDomain(subject)].includes(refusal.subject)
+
+/** nats.js only finds a request with exactly the subject of the refusal. */
+function failRequestInDomain(
+  requests: ProtocolHandler['muxSubscriptions'],
+  refusal: PermissionViolationError,
+): boolean {
+  if (refusal.operation !== 'publish') return false
+  const request = requests.all().find((one) => isRefusalOf(refusal, one.requestSubject))
+  request?.resolver(refusal, {} as Msg)
+  return request !== undefined
+}
 
 /** Keeps the latest refusal that nothing else has handled, so that the next flush throws it. */
 export class Refusals {
-  /** Subjects whose refusal is handled by the code that publishes to them. */
-  readonly expectedSubjects = new Set<string>()
   /** The number of calls of `Connection.flush` that have not returned. */
   pendingFlushes = 0
+  private readonly expectedSubjects = new Set<string>()
   private keptForFlush: PermissionViolationError | undefined
   /** The last refusal with which nats.js has failed a request or subscription. */
   private lastReported: Error | undefined
@@ -29,11 +47,18 @@ export class Refusals {
           this.failedRequestSubjects.push(...requests.all().map((one) => one.requestSubject))
         }
 
-        const isReported = handleInNatsJs(...args)
-        if (isReported) this.lastReported = args.at(-1) as Error
+        const refusal = args.at(-1) as PermissionViolationError
+        const isReported =
+          handleInNatsJs(...args) || (list === requests && failRequestInDomain(requests, refusal))
+        if (isReported) this.lastReported = refusal
         return isReported
       }
     }
+  }
+
+  /** The code that publishes to this subject handles its refusal. */
+  expect(subject: string): void {
+    this.expectedSubjects.add(subject).add(withoutDomain(subject))
   }
 
   /**
@@ -45,7 +70,7 @@ export class Refusals {
     const {subject} = refusal
     if (refusal === this.lastReported || this.expectedSubjects.has(subject)) return 'handled'
 
-    const index = this.failedRequestSubjects.indexOf(subject)
+    const index = this.failedRequestSubjects.findIndex((failed) => isRefusalOf(refusal, failed))
     if (index >= 0) {
       this.failedRequestSubjects.splice(index, 1)
       return 'repeated'

@@ -2,6 +2,7 @@
 // `receiveAll` sends a request, waits until `endRequest` is called, and handles the outcome. The
 // socket calls `message` for each frame, and `chunk` after all frames of one read: these end a
 // request that is filled or gets a status. A timer calls `checkProgress`, which ends a lost one.
+
 import {createInbox, type Subscription} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import {serverHas} from '#core/base/server-versions.ts'
@@ -15,6 +16,7 @@ import {inboxPrefix, isConnected} from '#core/wire/internals.ts'
 import {getLink} from '#core/wire/link.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Listener, Receiver} from '#core/wire/receiver.ts'
+import {isRefusalOf} from '#core/wire/refusals.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
 import {NOTICE_MS, ResponseWait} from '#core/wire/wait.ts'
@@ -145,7 +147,7 @@ export class Pull implements Listener {
           this.waitLimit.noteResponse()
           this.endRequest('lost')
         },
-        refused: (error) => error.subject === this.requests?.subject && this.failure.fail(error),
+        refused: (error) => isRefusalOf(error, this.requests?.subject) && this.failure.fail(error),
       })
     } finally {
       this.isFinished = true

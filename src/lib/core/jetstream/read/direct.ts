@@ -14,6 +14,7 @@ import {whileConnected} from '#core/connection/watch.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
 import {getLink} from '#core/wire/link.ts'
 import type {Listener, Receiver} from '#core/wire/receiver.ts'
+import {isRefusalOf} from '#core/wire/refusals.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
@@ -192,7 +193,7 @@ class Batch implements Listener {
         interrupt: signal,
         check: () => this.endIfResponseIsLate(),
         lost: () => this.endIncomplete('the connection was lost', ExitCode.Unreachable),
-        refused: (error) => error.subject === subject && this.error(error),
+        refused: (error) => isRefusalOf(error, subject) && this.error(error),
       })
     } finally {
       // After an interrupt or an error there is no outcome, and later messages must be ignored.

@@ -18,6 +18,7 @@ import {expectRefusal} from '#core/wire/connection.ts'
 import {inboxPrefix, isConnected} from '#core/wire/internals.ts'
 import {getLink, type Link} from '#core/wire/link.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
+import {isRefusalOf} from '#core/wire/refusals.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
@@ -339,7 +340,7 @@ export class OrderedConsumer {
   }
 
   private handleRefusal(error: PermissionViolationError): void {
-    if (error.subject === this.requests?.subject) this.reader.onError(error)
+    if (isRefusalOf(error, this.requests?.subject)) this.reader.onError(error)
     else this.flowControl.noteRefusal(error)
   }
 
