@@ -73,7 +73,8 @@ test.each([
   ['--allow read-kv:A/eu.*', 'have a *'],
   ['--allow monitor --js-api-prefix shop', 'cannot be used with --allow'],
   ['--allow monitor --js-domain a,b', 'not a valid name'],
-  ['--allow publish:{{name()}}', 'can only be used in roles'],
+  ['--allow publish:{{name()}}', '--allow: template functions can only be used in roles'],
+  ['--allow read-kv:A/', 'must have the form read-kv:BUCKET[/KEYS]'],
 ])('%s is refused', async (flags, error) => {
   await nats.fails(`auth permissions --inbox-prefix _INBOX ${flags}`.trim(), 2, error)
 })

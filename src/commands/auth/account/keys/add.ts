@@ -46,7 +46,9 @@ export default class AuthAccountKeysAdd extends AccountCommand {
 
   async run(): Promise<Role | {key: string}> {
     const {args, flags: given, account} = await this.parseAccount(AuthAccountKeysAdd)
-    const {flags, reminder} = expandTasks(given, this.flagsWrittenByUser, this.reporter)
+    const {flags, reminder} = expandTasks(given, this.flagsWrittenByUser, this.reporter, {
+      isRole: true,
+    })
     if (flags.plain || flags.unscoped) {
       if (args.role !== undefined || hasLimitFlags(flags)) {
         const flag = flags.plain ? '--plain' : '--unscoped'

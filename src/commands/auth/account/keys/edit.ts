@@ -38,7 +38,9 @@ export default class AuthAccountKeysEdit extends AccountCommand {
 
   async run(): Promise<Role> {
     const {args, flags: given, account} = await this.parseAccount(AuthAccountKeysEdit)
-    const {flags, reminder} = expandTasks(given, this.flagsWrittenByUser, this.reporter)
+    const {flags, reminder} = expandTasks(given, this.flagsWrittenByUser, this.reporter, {
+      isRole: true,
+    })
     const {key} = findRole(account, args.role)
     const users = listUsers(account).filter(({claims}) => claims.iss === key)
     // The user has asked for the access that --clear-permissions grants, so it gets no warning.

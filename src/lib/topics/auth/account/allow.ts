@@ -5,7 +5,7 @@ import {isName} from '#core/jetstream/api/name.ts'
 import {checkSubject, covers, overlap} from '#core/message/subject.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {formatUsage, type Needs, TASKS} from './tasks.ts'
-import type {UserFlags} from './user-limits.ts'
+import {type UserFlags, withoutTemplates} from './user-limits.ts'
 
 /** Nobody uses this subject. An empty list would allow all. */
 const NO_SUBJECT = '_NONE'
@@ -25,6 +25,7 @@ export function expandTasks<F extends UserFlags>(
   flags: F & ApplicationFlags,
   written: string[],
   reporter: Reporter,
+  {isRole = false} = {},
 ): {flags: F; reminder?: string} {
   const ifWritten = (name: keyof ApplicationFlags) =>
     written.includes(name) ? flags[name] : undefined
@@ -43,6 +44,10 @@ export function expandTasks<F extends UserFlags>(
       'give the subjects of the import with --pub-allow, or a domain with --js-domain',
     )
   }
+
+  // Later errors for functions would name --pub-allow or --sub-allow.
+  for (const text of flags.allow) withoutTemplates(text, '--allow', isRole)
+  if (inbox) withoutTemplates(inbox, '--inbox-prefix', isRole)
 
   const needs = flags.allow.map((text) => readTask(text, inbox, reporter))
   const requests = needs.flatMap(({pub = []}) => pub)
@@ -94,7 +99,8 @@ function readTask(text: string, inbox: string | undefined, reporter: Reporter): 
   const values = value === undefined ? [] : split(value)
   const missing = placeholders.length - values.length
   const isLastOptional = task.form.endsWith(']')
-  if (missing !== 0 && !(missing === 1 && isLastOptional)) {
+  const isComplete = missing === 0 || (missing === 1 && isLastOptional)
+  if (!isComplete || values.includes('')) {
     throw new UsageError(`--allow: ${quote(text)} must have the form ${formatUsage(name, task)}`)
   }
   for (const [i, one] of values.entries()) checkValue(placeholders[i]!, one)
@@ -109,7 +115,7 @@ function readTask(text: string, inbox: string | undefined, reporter: Reporter): 
   return task.needs(first, second)
 }
 
-/** A role can have functions such as `{{name()}}`, which are checked with the other subjects. */
+/** A role can have functions such as `{{name()}}`. */
 const withoutFunctions = (text: string): string => text.replace(/\{\{.*?\}\}/g, 'x')
 
 /** Checks a value by its placeholder, so that it cannot match more than it says. */

@@ -179,14 +179,7 @@ function changeRules(before: Rules = {}, given: Rules, prefix: string, isRole: b
  * @returns whether it has a queue group
  */
 function checkPermission(subject: string, flag: string, isRole: boolean): boolean {
-  if (!isRole && hasTemplate(subject)) {
-    throw new UsageError(
-      `${flag}: template functions can only be used in roles: ${quote(subject)}`,
-      'create a role with this flag: nats auth account keys add',
-    )
-  }
-
-  const [name = '', queue, ...more] = withoutTemplates(subject, flag).split(' ')
+  const [name = '', queue, ...more] = withoutTemplates(subject, flag, isRole).split(' ')
   checkSubject(name, flag, {wildcards: true})
   if (more.length > 0 || (queue !== undefined && flag.startsWith('--pub'))) {
     throw new UsageError(
@@ -207,7 +200,14 @@ const TEMPLATE_FUNCTION = /^(?:(?:account-)?(?:name|subject)\(\)|(?:account-)?ta
 const hasTemplate = (subject: string): boolean => subject.includes('{{')
 
 /** Replaces each function with a plain token, and throws for an invalid one. */
-function withoutTemplates(subject: string, flag: string): string {
+export function withoutTemplates(subject: string, flag: string, isRole: boolean): string {
+  if (!isRole && hasTemplate(subject)) {
+    throw new UsageError(
+      `${flag}: template functions can only be used in roles: ${quote(subject)}`,
+      'create a role with this flag: nats auth account keys add',
+    )
+  }
+
   const fail = (text: string) =>
     new UsageError(
       `${flag}: ${quote(text)} is not a valid template function`,
