@@ -106,6 +106,12 @@ describe('credentials that are broken', () => {
     ['another text', 'nothing of interest\n', 'has no JWT'],
     ['an empty file', '', 'has no JWT'],
     ['no seed', bob.creds.slice(0, bob.creds.indexOf('USER NKEY')), 'has no nkey seed'],
+    ['a short seed', bob.creds.replace(bob.seed, bob.seed.slice(0, -1)), 'has a damaged nkey seed'],
+    [
+      'a seed with a 0',
+      bob.creds.replace(bob.seed, `${bob.seed.slice(0, -1)}0`),
+      'has a damaged nkey seed',
+    ],
     ['a damaged seed', bob.creds.replace(bob.seed, damage(bob.seed)), 'has a damaged nkey seed'],
     [
       "an account's seed",

@@ -4,7 +4,7 @@ import {describe, expect, test} from 'vitest'
 import {place, readServerConfig} from '#support/fixtures/auth-store.ts'
 import {nats} from '#support/run/cli.ts'
 import {startCluster, startServer} from '#support/servers/server.ts'
-import {needServerSince} from '#support/servers/versions.ts'
+import {installedServer, needServerSince} from '#support/servers/versions.ts'
 
 type Store = ReturnType<typeof place>
 
@@ -69,6 +69,13 @@ test('a server without these keys gets an explanation', async () => {
   )
   expect(code).not.toBe(0)
   expect(stderr).toContain('older than 2.15.4, or has no authentication')
+
+  const env = {NATS_SERVER_BIN: installedServer('2.10')}
+  const started = await nats('server run --operator O --port 0', {...options, env})
+  expect([started.code, started.stderr]).toEqual([
+    1,
+    expect.stringContaining('need nats-server 2.15.4'),
+  ])
 })
 
 test('a subscriber reconnects with renewed credentials', async () => {

@@ -1,9 +1,10 @@
 /** What is shown in place of a secret. */
 export const MASK = '***'
 
-/** An nkey seed: S, a letter for the kind of key, and base32. */
-const SEED = /\bS[UAOCNX][A-Z2-7]{40,}\b/g
+/** An nkey seed, also a damaged one: S, a letter for the kind of key, and base32. */
+const SEED = /\bS[UAOCNX][A-Z\d]{40,}\b/g
 
+export const resemblesSeed = (text: string): boolean => text.search(SEED) >= 0
 export const maskSeeds = (text: string): string => text.replace(SEED, MASK)
 
 /** Patterns with their replacements. They are bounded so that a search takes linear time. */

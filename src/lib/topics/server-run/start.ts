@@ -287,8 +287,10 @@ function startError(
     .join('; ')
   const what = config === undefined ? binary : `${binary} with ${config}`
   const isPortTaken = /address already in use/.test(log)
+  const isTooOld = log.includes('unexpected "ML-DSA')
+  const upgrade = isTooOld ? 'post-quantum keys need nats-server 2.15.4 or newer' : undefined
   return new CliError(`${what} ${how}${why && `: ${why}`}`, {
-    hint: isPortTaken ? suggestOtherPort(port, httpPort) : undefined,
+    hint: isPortTaken ? suggestOtherPort(port, httpPort) : upgrade,
   })
 }
 

@@ -4,6 +4,7 @@ import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {type Algorithm, algorithmOf, isPostQuantumId} from '#core/base/key-ids.ts'
 import {base32, encodeKey, isPostQuantum} from '#core/base/key-text.ts'
+import {resemblesSeed} from '#core/base/secrets.ts'
 import {encodeSeed, openPostQuantumKey, refuseXWing} from './post-quantum.ts'
 
 // An nkey is a key pair written in base32. Its seed is the secret from which the pair is derived.
@@ -53,6 +54,10 @@ export const hasSeed = (text: string): boolean => SEED.test(text)
  */
 export function extractKey(text: string, where: string): KeyPair {
   const [seed] = SEED.exec(text) ?? []
+  if (!seed && resemblesSeed(text)) {
+    throw new CliError(`${where} has a damaged nkey: a character is wrong or missing`)
+  }
+
   const key = seed ?? PUBLIC.exec(text)?.[0]
   if (!key) {
     throw new CliError(`${where} does not contain an nkey`, {
