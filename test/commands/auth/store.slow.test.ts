@@ -22,7 +22,7 @@ describe('the store', () => {
       'auth user add u ACC --defaults',
     )
     expect(added).toMatch(
-      /^Operator ONE \((O[A-Z2-7]{55})\)\n\nConfiguration:\n\n +Name: ONE\n +Subject: \1\n +Tags: prod\n +Service URL\(s\): nats:\/\/127.0.0.1:1\n +Account Server: http:\/\/127.0.0.1:2\/jwt\/v1\n +Accounts: 1\n +System Account: SYSTEM \(A[A-Z2-7]{55}\)\n +Signing Keys: O[A-Z2-7]{55}\n$/,
+      /^Operator ONE \((O[A-Z2-7]{55})\)\n\nConfiguration:\n\n +Name: ONE\n +Subject: \1\n +Algorithm: Ed25519\n +Tags: prod\n +Service URL\(s\): nats:\/\/127.0.0.1:1\n +Account Server: http:\/\/127.0.0.1:2\/jwt\/v1\n +Accounts: 1\n +System Account: SYSTEM \(A[A-Z2-7]{55}\)\n +Signing Keys: O[A-Z2-7]{55}\n$/,
     )
 
     const files = readdirSync(file(), {recursive: true, encoding: 'utf8'}).filter((name) =>

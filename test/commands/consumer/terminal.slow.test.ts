@@ -71,7 +71,7 @@ describe('consumer add asks', () => {
         [/Delivery target/, `push.target${ENTER}`],
         [/Delivery Queue Group/, ENTER],
         [/Start policy/, `5${ENTER}`],
-        [/Acknowledgment policy.*Acknowledge each message/s, ENTER],
+        [/Acknowledgment policy.*Deliver each message once/s, ENTER],
         [/Replay policy/, DOWN + ENTER],
         [/Filter Stream by subjects/, ENTER],
         [/Idle Heartbeat/, `5s${ENTER}`],
